@@ -23,18 +23,23 @@ configure_file(include/belfry/version.h.in "${client_headers}/belfry/version.h" 
 set(belfry_precompiled "")
 belfry_library(belfry_client_core
   SOURCES
+    src/async_reads.cc
     src/callback_runner.cc
     src/claim.cc
     src/client.cc
     src/client_core.cc
+    src/client_core_ending.cc
     src/client_core_events.cc
     src/client_core_parts.cc
     src/client_core_subscriptions.cc
     src/client_identity.cc
+    src/client_reads.cc
     src/connect_failure.cc
     src/connection_options.cc
     src/contact.cc
+    src/direct_calls.cc
     src/ensure_topics.cc
+    src/error.cc
     src/event_queue.cc
     src/executor.cc
     src/fanout_table.cc
@@ -46,6 +51,7 @@ belfry_library(belfry_client_core
     src/held_values.cc
     src/fetch_connection.cc
     src/history_call.cc
+    src/history_read.cc
     src/history_reader.cc
     src/library_part.cc
     src/local_subscription.cc
@@ -60,11 +66,11 @@ belfry_library(belfry_client_core
     src/options_check.cc
     src/position_saver.cc
     src/positions_json.cc
+    src/protobuf_check.cc
     src/publish_encoding.cc
     src/publish_queue.cc
     src/publish_retries.cc
     src/record.cc
-    src/released_work_options.cc
     src/replay_progress.cc
     src/requests.cc
     src/serving.cc
@@ -77,10 +83,10 @@ belfry_library(belfry_client_core
     src/timer_thread.cc
     src/tls_files.cc
     src/topic_position_store.cc
-  DEPS belfry_common belfry_topic belfry_wire belfry_rpc belfry_client_proto)
+  DEPS belfry_common belfry_topic belfry_wire belfry_rpc belfry_client_proto ${CMAKE_DL_LIBS})
 target_include_directories(belfry_client_core PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/include" "${client_headers}")
 
-add_library(belfry_client SHARED src/version.cc)
+add_library(belfry_client SHARED src/on_load.cc src/released_calls.cc src/version.cc)
 add_library(belfry::client ALIAS belfry_client)
 target_include_directories(belfry_client
   PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include;${client_headers}>")
@@ -95,7 +101,18 @@ set_target_properties(belfry_client PROPERTIES
   LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/belfry_client.map")
 target_link_options(belfry_client PRIVATE
   "-Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/belfry_client.map" -Wl,--as-needed
-  -Wl,--no-undefined)
+  -Wl,--no-undefined
+  # A name lookup cannot be interrupted, so its thread may outlive a plugin that is unloaded.
+  -Wl,-z,nodelete
+  # protobuf_check.cc reads this table.
+  -Wl,--hash-style=gnu)
+# belfry/export.h refuses programs with another standard library than the library's.
+include(CheckCXXSourceCompiles)
+check_cxx_source_compiles("#include <string>\nint main() { static_assert(_GLIBCXX_USE_CXX11_ABI); }" BELFRY_HAS_USUAL_STDLIB)
+if(NOT BELFRY_HAS_USUAL_STDLIB)
+  target_compile_definitions(belfry_client_core PUBLIC BELFRY_OTHER_STDLIB)
+  target_compile_definitions(belfry_client PUBLIC BELFRY_OTHER_STDLIB)
+endif()
 
 # Hidden but for BELFRY_API, so that the version script has only those left to let out.
 set_target_properties(belfry_client_core belfry_client_proto belfry_client PROPERTIES

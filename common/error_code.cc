@@ -230,6 +230,8 @@ constexpr Entry kEntries[] = {
     // See docs/use/presence.md.
     {ErrorCode::kLeaseLost, "LEASE_LOST",
      "another client may now hold the lease; stop the work that it protects", true},
+    // C++ only. A cancelled publish or request may still take effect.
+    {ErrorCode::kCancelled, "CANCELLED", "the application cancelled the operation", false},
 };
 
 const Entry& Find(ErrorCode code) {

@@ -76,6 +76,7 @@ enum class ErrorCode : uint32_t {
   kNobodyThere = 108,
   kRequestFailed = 109,
   kLeaseLost = 110,
+  kCancelled = 111,
 };
 
 // As listed in docs/reference/errors.md, for instance "BAD_TOPIC".

@@ -11,6 +11,8 @@
 #include <thread>
 #include <utility>
 
+#include "common/no_cancellation.h"
+
 namespace belfry {
 
 // `name`: at most 15 bytes.
@@ -34,6 +36,7 @@ std::thread StartQuietThread(const char* name, Function function) {
 // For an owner that may end on the thread itself, which then finishes on its own.
 inline void JoinOrDetach(std::thread& thread) {
   if (!thread.joinable()) return;
+  const NoCancellation no_cancellation;
   thread.get_id() == std::this_thread::get_id() ? thread.detach() : thread.join();
 }
 

@@ -76,7 +76,7 @@ FORBIDDEN = {
 # folders that mirror nothing (support, integration, ...) may include everything but what NOT_IN says.
 LIBRARIES = {
     "nghttp2": (r"nghttp2/", ["net/rpc"]),
-    "OpenSSL": (r"openssl/", ["net/rpc", "net/http", "broker/auth"]),
+    "OpenSSL": (r"openssl/", ["net/rpc", "net/http", "broker/auth", "client-lib/src/on_load.cc"]),
     "RocksDB": (r"rocksdb/", ["broker/store", "broker/replicas/disk"]),
     "xxHash": (r"xxhash\.h$", ["broker/store", "broker/replicas/disk"]),
     "prometheus-cpp": (r"prometheus/", ["broker/observability"]),
@@ -88,8 +88,10 @@ LIBRARIES = {
     "wslay": (r"wslay/", ["net/http"]),
     "toml++": (r"toml\+\+/|toml\.hpp$", ["broker/config"]),
     "spdlog": (r"spdlog/", ["broker/observability"]),
-    # The client library's adapter takes any Asio and includes none; its tests bring one.
-    "Asio": (r"asio/|asio\.hpp$", ["net/reactor/private_asio.h", "tests/unit/client-lib", "tests/package"]),
+    # An application brings its own Asio to the client library's header-only adapter.
+    "Asio": (r"(boost/)?asio/|asio\.hpp$",
+             ["net/reactor/private_asio.h", "client-lib/include/belfry/asio_operation.h", "client-lib/examples",
+              "tests/unit/client-lib", "tests/package"]),
     "grpc++": (r"grpcpp/|grpc\+\+/|grpc/(?!health/|reflection/)|.*\.grpc\.pb\.h$", ["bench/grpc"]),
     "protobuf": (r"google/protobuf/|.*\.pb\.h$",
                  ["proto", "common/admin", "net/rpc", "broker/cluster", "broker/frontend/admin", "broker/frontend/console",

@@ -72,6 +72,8 @@ def test_labelled(label: str, run: Run, *targets: str) -> None:
 def test_other_build(label: str, run: Run) -> None:
     """Scripts that build Belfry themselves. They take too long for a second try."""
     build.configure("dev")
+    if label == "newest":
+        run.build("dev", "belfryd", "belfry_client")
     build.say(f"the tier {label} writes its progress to build/systems/*.log")
     run.test(scripts(label, DEV, "-L", f"^{label}$"), second_try=False)
 
@@ -108,7 +110,7 @@ TIERS: dict[str, Callable[[Run], None]] = {
     "benchmarks": lambda run: test_labelled("benchmarks", run, "belfry_scripted", "belfry_benchmarks"),
     "applications": lambda run: test_labelled("applications", run, "belfry_scripted"),
     "regions": lambda run: test_labelled("regions", run, "belfry_scripted"),
-    "source": lambda run: test_labelled("source", run, "belfry_client"),
+    "source": lambda run: test_labelled("source", run, "belfryd", "belfry_client"),
     "upgrades": test_upgrades,
     "raft": test_raft_core,
     "newest": functools.partial(test_other_build, "newest"),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Orders in a coroutine: each is published when the one before has its outcome, and no thread waits
+// Orders in a coroutine: each is published when the one before has its result, and no thread waits
 // meanwhile. What failed is tried again; what may be there is not.
 //
 //   await_publish [HOST:PORT]
@@ -11,7 +11,7 @@
 #include <future>
 #include <string>
 
-using Kind = belfry::PublishOutcome::Kind;
+using Kind = belfry::PublishResult::Kind;
 
 // The smallest coroutine type there is: begins at once, and goes by itself. Yours will do as well.
 struct Task {
@@ -28,14 +28,14 @@ Task SendOrders(belfry::Client& client, int orders, std::promise<int> done) {
   int ok = 0;
   for (int order = 1; order <= orders; ++order) {
     const std::string payload = "order " + std::to_string(order);
-    belfry::PublishOutcome outcome;
+    belfry::PublishResult result;
     for (int attempt = 0; attempt < 3; ++attempt) {
-      outcome = co_await belfry::AwaitPublish(client, "orders.new", payload);
-      if (outcome.kind != Kind::kFailed || !outcome.error.retryable) break;
+      result = co_await belfry::AwaitPublish(client, "orders.new", payload);
+      if (result.kind != Kind::kFailed || !result.error.retryable) break;
     }
-    if (!outcome.ok())
-      std::fprintf(stderr, "%s: %s\n", payload.c_str(), outcome.error.text.c_str());
-    ok += outcome.ok() ? 1 : 0;
+    if (!result.ok())
+      std::fprintf(stderr, "%s: %s\n", payload.c_str(), result.error.text.c_str());
+    ok += result.ok() ? 1 : 0;
   }
   done.set_value(ok);
 }

@@ -46,9 +46,9 @@ int main(int argc, char** argv) {
   belfry::PublishOptions publish;
   publish.headers = {{"from", name}};
   for (std::string line; std::getline(std::cin, line);) {
-    client->Publish("chat.room", line, publish, [](const belfry::PublishOutcome& outcome) {
-      if (outcome.ok()) return;
-      std::osyncstream(std::cout) << "(not sent: " << outcome.error.text << ")" << std::endl;
+    client->Publish("chat.room", line, publish, [](const belfry::PublishResult& result) {
+      if (result.ok()) return;
+      std::osyncstream(std::cout) << "(not sent: " << result.error.text << ")" << std::endl;
     });
   }
   return client->Drain(std::chrono::seconds(10)) ? 0 : 1;

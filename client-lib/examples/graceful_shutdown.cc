@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-using Kind = belfry::PublishOutcome::Kind;
+using Kind = belfry::PublishResult::Kind;
 
 int main(int argc, char** argv) {
   // Before any thread starts, so that all inherit it, and only sigtimedwait below gets the signals.
@@ -39,11 +39,11 @@ int main(int argc, char** argv) {
   const timespec tick{0, 1'000'000};
   while (sigtimedwait(&stop, nullptr, &tick) < 0) {
     const int order = ++orders;
-    client->Publish("orders.new", std::to_string(order), {}, [&, order](const auto& outcome) {
+    client->Publish("orders.new", std::to_string(order), {}, [&, order](const auto& result) {
       const std::lock_guard lock(mutex);
-      if (outcome.ok()) ++ok;
-      if (outcome.kind == Kind::kFailed) failed.push_back(order);    // not there: may be sent again
-      if (outcome.kind == Kind::kUnknown) unknown.push_back(order);  // may be there: look first
+      if (result.ok()) ++ok;
+      if (result.kind == Kind::kFailed) failed.push_back(order);    // not there: may be sent again
+      if (result.kind == Kind::kUnknown) unknown.push_back(order);  // may be there: look first
     });
   }
   const bool drained = client->Drain(std::chrono::seconds(5));

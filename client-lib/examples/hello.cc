@@ -33,9 +33,9 @@ int main(int argc, char** argv) {
     return 1;
   }
 
-  const belfry::PublishOutcome outcome = client->Publish("town.bell", "hello").get();
-  if (!outcome.ok()) {
-    std::fprintf(stderr, "hello: %s\n", outcome.error.text.c_str());
+  const belfry::PublishResult result = client->Publish("town.bell", "hello").get();
+  if (!result.ok()) {
+    std::fprintf(stderr, "hello: %s\n", result.error.text.c_str());
     return 1;
   }
   return heard.try_acquire_for(seconds(10)) ? 0 : 1;

@@ -36,7 +36,7 @@ int main(int argc, char** argv) {
     std::istringstream words(line);
     std::string room, key, value;
     words >> room >> key >> value;
-    const belfry::PublishOutcome outcome = client->Put("rooms." + room, key, value).get();
-    if (!outcome.ok()) std::cout << "(not changed: " << outcome.error.text << ")" << std::endl;
+    const belfry::PublishResult result = client->Put("rooms." + room, key, value).get();
+    if (!result.ok()) std::cout << "(not changed: " << result.error.text << ")" << std::endl;
   }
 }

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client-lib/src/thread_pool.h"
+#include "common/no_cancellation.h"
 
 namespace belfry::client {
 
@@ -13,7 +13,9 @@ thread_local CallbackRunner::Handling* CallbackRunner::innermost_handling_ = nul
 
 CallbackRunner::Scope::Scope(CallbackRunner* runner, bool running)
     : runner_(runner), running_(running), outer_(std::exchange(innermost_, this)) {
-  if (running_) runner_->running_.fetch_add(1, std::memory_order_relaxed);
+  if (!running_) return;
+  runner_->running_.fetch_add(1, std::memory_order_relaxed);
+  runner_->has_begun_.store(true, std::memory_order_relaxed);
 }
 
 CallbackRunner::Scope::~Scope() {
@@ -21,8 +23,8 @@ CallbackRunner::Scope::~Scope() {
   innermost_ = outer_;
 }
 
-CallbackRunner::Handling::Handling(CallbackRunner& runner)
-    : runner_(runner), outer_(std::exchange(innermost_handling_, this)) {
+CallbackRunner::Handling::Handling(CallbackRunner& runner, const void* owner)
+    : runner_(runner), owner_(owner), outer_(std::exchange(innermost_handling_, this)) {
   runner_.handling_.fetch_add(1);
 }
 
@@ -45,24 +47,35 @@ class CallbackRunner::Posted {
     runner_->Retain();
   }
   ~Posted() {
-    task_ = {};
-    runner_->Release();
+    if (runner_ != nullptr) End();
   }
   Posted(const Posted&) = delete;
   Posted& operator=(const Posted&) = delete;
 
   void Run() {
+    if (is_taken_.exchange(true)) return;
+    const NoCancellation no_cancellation;
     const Scope scope(runner_.get(), /*running=*/true);
     task_.RunOnce();
   }
+  // Leaves a shell that holds nothing of the client, however long the executor keeps it.
+  void Abandon() {
+    if (!is_taken_.exchange(true)) End();
+  }
 
  private:
-  const std::shared_ptr<CallbackRunner> runner_;
+  void End() {
+    task_ = {};
+    std::exchange(runner_, nullptr)->Release();
+  }
+
+  std::shared_ptr<CallbackRunner> runner_;
   Task task_;
+  std::atomic<bool> is_taken_{false};
 };
 
 CallbackRunner::CallbackRunner(std::shared_ptr<Executor> executor)
-    : executor_(std::move(executor)), is_inline_(IsInline(*executor_)) {}
+    : executor_(std::move(executor)), pool_(AsThreadPool(executor_)), is_inline_(IsInline(executor_)) {}
 
 // Counted until the executor has returned, too: the task may be done before that, and the
 // application may then destroy the executor's threads or context.
@@ -73,8 +86,39 @@ void CallbackRunner::Submit(Task task) {
     return executor_->Post([&posted] { posted.Run(); });
   }
   const auto posted = std::make_shared<Posted>(shared_from_this(), std::move(task));
+  if (!Remember(posted)) return;
   const Scope scope(this, /*running=*/false);
   executor_->Post([running = posted]() mutable { std::exchange(running, nullptr)->Run(); });
+  if (retry_later_ && pool_ != nullptr && pool_->is_short_of_threads()) retry_later_();
+}
+
+bool CallbackRunner::Remember(const std::shared_ptr<Posted>& posted) {
+  const MutexLock lock(mutex_);
+  if (is_abandoned_) return false;
+  if (posted_.size() == posted_.capacity()) {
+    std::erase_if(posted_, [](const auto& known) { return known.expired(); });
+    posted_.reserve(2 * posted_.size());
+  }
+  posted_.push_back(posted);
+  return true;
+}
+
+void CallbackRunner::Abandon() {
+  std::vector<std::weak_ptr<Posted>> all;
+  {
+    const MutexLock lock(mutex_);
+    is_abandoned_ = true;
+    all.swap(posted_);
+  }
+  for (const auto& known : all) {
+    if (const auto posted = known.lock()) posted->Abandon();
+  }
+}
+
+void CallbackRunner::StartMissingThread() {
+  if (pool_ == nullptr) return;
+  pool_->StartMissingThread();
+  if (retry_later_ && pool_->is_short_of_threads()) retry_later_();
 }
 
 void CallbackRunner::Lower(std::atomic<size_t>& count, size_t by) {
@@ -83,9 +127,19 @@ void CallbackRunner::Lower(std::atomic<size_t>& count, size_t by) {
   idle_.notify_all();
 }
 
-bool CallbackRunner::Inside() const {
+size_t CallbackRunner::RunningHere() const {
+  size_t count = 0;
   for (const Scope* scope = innermost_; scope != nullptr; scope = scope->outer_) {
-    if (scope->running_ && scope->runner_ == this) return true;
+    if (scope->running_ && scope->runner_ == this) ++count;
+  }
+  return count;
+}
+
+bool CallbackRunner::Inside() const { return RunningHere() > 0; }
+
+bool CallbackRunner::IsHandling(const void* owner) {
+  for (const Handling* one = innermost_handling_; one != nullptr; one = one->outer_) {
+    if (one->owner_ == owner) return true;
   }
   return false;
 }
@@ -113,13 +167,36 @@ bool CallbackRunner::WaitUntilIdle(std::chrono::steady_clock::time_point deadlin
   return AwaitZero(outstanding_, deadline);
 }
 
-bool CallbackRunner::WaitUntilIdleOrStalled(std::chrono::steady_clock::time_point deadline) {
-  constexpr std::chrono::milliseconds kStall{100};
-  while (!WaitUntilIdle(std::min(deadline, std::chrono::steady_clock::now() + kStall))) {
-    if (std::chrono::steady_clock::now() >= deadline) return false;
-    if (running_ == 0) break;
+CallbackRunner::Progress::Waited CallbackRunner::Progress::Await(
+    Deadline until, const std::function<bool(Deadline)>& wait) {
+  constexpr std::chrono::milliseconds kLookEvery{50};
+  for (Deadline next = std::chrono::steady_clock::now(); !wait(std::min(until, next));) {
+    next = std::chrono::steady_clock::now();
+    if (next >= until) return Waited::kLate;
+    if (IsStalled()) return Waited::kStalled;
+    next += kLookEvery;
   }
-  return true;
+  return Waited::kDone;
+}
+
+CallbackRunner::Progress::Waited CallbackRunner::Progress::AwaitIdle(Deadline until) {
+  return Await(until, [this](Deadline next) { return runner_.WaitUntilIdle(next); });
+}
+
+bool CallbackRunner::Progress::IsStalled() {
+  // Long enough for an application's executor that is busy with tasks of its own.
+  constexpr std::chrono::seconds kStall{1};
+  ThreadPool* const pool = runner_.pool_;
+  const size_t own = runner_.RunningHere();
+  if (own > 0 && pool != nullptr && pool->threads_max() == 1) return true;
+  if (pool != nullptr) pool->StartMissingThread();
+  const bool has_begun = runner_.has_begun_.exchange(false);
+  const Deadline now = std::chrono::steady_clock::now();
+  if (has_begun || runner_.running_ > own ||
+      (pool != nullptr && pool->HasAdvanced(&begun_in_pool_))) {
+    advanced_at_ = now;
+  }
+  return now - advanced_at_ >= kStall;
 }
 
 CallbackRunner::Waiting::Waiting(CallbackRunner& runner) : runner_(runner) {

@@ -15,8 +15,10 @@
 #include <memory>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "belfry/executor.h"
+#include "client-lib/src/thread_pool.h"
 #include "common/mutex.h"
 
 namespace belfry::client {
@@ -46,14 +48,38 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   void WaitUntilIdle();
   // False: the time was over first.
   bool WaitUntilIdle(std::chrono::steady_clock::time_point deadline);
-  // Also returns true if tasks are posted but none begins, because the caller may be on the only
-  // thread of the application's executor.
-  bool WaitUntilIdleOrStalled(std::chrono::steady_clock::time_point deadline);
+  // Tasks that have not begun, and all later ones, are destroyed unrun.
+  void Abandon();
+
+  // Before the first task. `retry_later` is called when a task waits for a thread that the system
+  // did not give, and must bring about a call of StartMissingThread.
+  void OnThreadShortage(std::function<void()> retry_later) { retry_later_ = std::move(retry_later); }
+  void StartMissingThread();
+
+  // Tells one who waits for tasks whether they still get their turn. The executor may have stopped,
+  // or its only thread may be the one that waits.
+  class Progress {
+   public:
+    enum class Waited : uint8_t { kDone, kStalled, kLate };
+    using Deadline = std::chrono::steady_clock::time_point;
+
+    explicit Progress(CallbackRunner& runner) : runner_(runner) {}
+    // Calls `wait` with near deadlines, until it returns true.
+    Waited Await(Deadline until, const std::function<bool(Deadline)>& wait);
+    Waited AwaitIdle(Deadline until);
+
+   private:
+    bool IsStalled();
+
+    CallbackRunner& runner_;
+    uint64_t begun_in_pool_ = 0;
+    Deadline advanced_at_ = std::chrono::steady_clock::now();
+  };
 
   // While it lives, this thread runs handlers of a subscription or of a worker.
   class Handling {
    public:
-    explicit Handling(CallbackRunner& runner);
+    explicit Handling(CallbackRunner& runner, const void* owner = nullptr);
     ~Handling();
     Handling(const Handling&) = delete;
     Handling& operator=(const Handling&) = delete;
@@ -66,6 +92,7 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
     friend class CallbackRunner;
 
     CallbackRunner& runner_;
+    const void* const owner_;
     Handling* const outer_;
     bool has_used_client_ = false;
   };
@@ -82,6 +109,8 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
     CallbackRunner& runner_;
     size_t own_ = 0;
   };
+  // Whether this thread is inside a Handling with this owner.
+  static bool IsHandling(const void* owner);
   // Waits for the handlers that run on other threads. False: the time was over first.
   bool AwaitHandlers(std::chrono::steady_clock::time_point deadline);
   // Call when this thread begins an operation, and before it makes the client refuse operations.
@@ -124,6 +153,10 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
  private:
   class Posted;
 
+  // How many of our tasks this thread is inside of.
+  size_t RunningHere() const;
+  // False: the runner is abandoned.
+  bool Remember(const std::shared_ptr<Posted>& posted);
   // Lowers one of the counts below, and wakes the waiters if it reaches 0.
   void Lower(std::atomic<size_t>& count, size_t by);
   bool AwaitZero(const std::atomic<size_t>& count, std::chrono::steady_clock::time_point deadline);
@@ -132,7 +165,12 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   static thread_local Handling* innermost_handling_;
 
   const std::shared_ptr<Executor> executor_;
+  // Null for any other executor.
+  ThreadPool* const pool_;
   const bool is_inline_;
+  std::function<void()> retry_later_;
+  // A task has begun since a Progress last looked.
+  std::atomic<bool> has_begun_{false};
   std::atomic<size_t> outstanding_{0};
   std::atomic<size_t> running_{0};
   std::atomic<size_t> handling_{0};
@@ -140,6 +178,8 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   std::atomic<int> waiters_{0};
   Mutex mutex_;
   Condition idle_;
+  std::vector<std::weak_ptr<Posted>> posted_ BELFRY_GUARDED_BY(mutex_);
+  bool is_abandoned_ BELFRY_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace belfry::client

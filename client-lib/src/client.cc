@@ -4,10 +4,10 @@
 #include "belfry/client.h"
 
 #include <string>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "belfry/version.h"
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/connection_options.h"
@@ -27,11 +27,17 @@
 #include "client-lib/src/thread_pool.h"
 #include "client-lib/src/value_change.h"
 #include "common/clock.h"
+#include "client-lib/src/current_options.h"
+#include "client-lib/src/notices.h"
+#include "client-lib/src/protobuf_check.h"
+#include "common/no_cancellation.h"
 
 namespace belfry {
 namespace {
 
+using client::CurrentOptions;
 using client::ForkedError;
+using client::TakeCurrent;
 
 PublishOutcome RefusedInChild() {
   PublishOutcome outcome;
@@ -40,15 +46,9 @@ PublishOutcome RefusedInChild() {
   return outcome;
 }
 
-FetchResult FetchInChild() {
-  FetchResult result;
-  result.error = ForkedError();
-  return result;
-}
-
-Subscription SubscriptionInChild(const SubscribeOptions& options = {}) {
+Subscription SubscriptionInChild(const std::function<void(const Error&)>& on_refused) {
   SubscribeOptions refused;
-  refused.on_refused = options.on_refused;
+  refused.on_refused = on_refused ? on_refused : &client::PrintNotice;
   auto local = std::make_shared<client::LocalSubscription>(
       TopicFilter(), nullptr, std::move(refused), std::nullopt,
       std::make_shared<client::CallbackRunner>(MakeInlineExecutor()),
@@ -76,6 +76,7 @@ Worker BeginWorker(client::ClientCore& core, client::Membership membership, Mess
                    MessageHandler decline) {
   const auto worker = std::make_shared<client::GroupWorker>(core, std::move(membership),
                                                             std::move(handler), std::move(decline));
+  const NoCancellation no_cancellation;
   if (core.forked()) {
     worker->End(ForkedError());
   } else {
@@ -84,33 +85,60 @@ Worker BeginWorker(client::ClientCore& core, client::Membership membership, Mess
   return Worker(worker);
 }
 
-}  // namespace
-
-std::unique_ptr<Client> Client::Create(ClientOptions options, Error* error) {
-  return Create(std::move(options), Login(), error);
+// A caller without `error` would otherwise have only a null pointer.
+std::nullptr_t Refuse(const Error& wrong, Error* error) {
+  if (error == nullptr) {
+    client::PrintNotice(wrong);
+  } else {
+    *error = wrong;
+  }
+  return nullptr;
 }
 
-std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error* error) {
-  Error wrong = client::ApplyUrls(options, login);
-  if (!wrong) wrong = client::CheckOptions(options);
-  if (!wrong && options.executor != nullptr && client::LostThreadsInFork(*options.executor)) {
-    wrong = client::MakeError(
+// What keeps the library from working in this process with these options.
+Error CheckProcess(const ClientOptions& options) {
+  const client::ThreadPool* const pool = client::AsThreadPool(options.executor);
+  if (pool != nullptr && pool->LostThreadsInFork()) {
+    return client::MakeError(
         ErrorCode::kInvalidOption,
         "executor: this pool belongs to the parent process; create a new pool after the fork");
   }
-  if (error != nullptr) *error = wrong;
-  if (wrong) return nullptr;
+  return client::CheckProtobuf();
+}
+
+std::nullptr_t RefuseNewerProgram(Error* error) {
+  const Error wrong = client::MakeError(
+      ErrorCode::kUnsupported, "this program was built for a newer libbelfry_client than " +
+                                   std::string(kVersion) + "; upgrade the library");
+  return Refuse(wrong, error);
+}
+
+}  // namespace
+
+std::unique_ptr<Client> Client::Create(ClientOptions options, Error* error) {
+  if (CurrentOptions<ClientOptions>::IsNewer(options)) return RefuseNewerProgram(error);
+  return Create(TakeCurrent(options), Login(), error);
+}
+
+std::unique_ptr<Client> Client::Create(ClientOptions given, Login login, Error* error) {
+  if (CurrentOptions<ClientOptions>::IsNewer(given)) return RefuseNewerProgram(error);
+  const NoCancellation no_cancellation;
+  ClientOptions options = TakeCurrent(given);
+  Error wrong = client::ApplyUrls(options, login);
+  if (!wrong) wrong = client::CheckOptions(options);
+  if (!wrong) wrong = CheckProcess(options);
+  if (wrong) return Refuse(wrong, error);
   if (options.client_id.empty()) options.client_id = client::DefaultClientId();
   const bool runs_on_loop = options.executor == nullptr && options.handler_threads == 1;
   if (options.executor == nullptr) options.executor = MakeThreadPool(options.handler_threads);
-  const bool in_place = !client::HasThreads(*options.executor);
+  const bool in_place = client::AsThreadPool(options.executor) == nullptr;
   const bool shares = options.event_loop == EventLoop::kShared ||
                       (options.event_loop != EventLoop::kOwn && !in_place);
   const auto loop = client::NetworkLoop::Get(shares, &wrong);
   // A handler that runs in place must not hold up the deadlines that it may wait for.
   const auto steps = shares || !in_place ? loop : client::NetworkLoop::Get(false, &wrong);
-  if (error != nullptr) *error = wrong;
-  if (wrong) return nullptr;
+  if (wrong) return Refuse(wrong, error);
+  if (error != nullptr) *error = Error();
   const auto connections = std::make_shared<const client::ConnectionOptions>(options);
   auto connector = client::MakeSessionConnector(loop, connections);
   const std::vector<std::string> endpoints = options.endpoints;
@@ -139,35 +167,40 @@ Client::~Client() {
     new auto(std::move(history_));
     return;
   }
-  Close();
+  constexpr std::chrono::seconds kLinger{2};
+  const NoCancellation no_cancellation;
+  core_->Close(kLinger);
+  history_->Close();
   core_->AwaitEnd();
+  history_.reset();
+  core_.reset();
 }
 
 Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler,
                                SubscribeOptions options) {
-  if (core_->forked()) return SubscriptionInChild(options);
-  return core_->Subscribe(std::move(filter), std::move(handler), std::move(options));
+  if (core_->forked()) return SubscriptionInChild(options.on_refused);
+  return core_->Subscribe(std::move(filter), std::move(handler), TakeCurrent(options));
 }
 
 Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
                                      MessageHandler handler, SubscribeOptions options) {
-  return SubscribeToKeys(topic, std::move(keys), std::move(handler), std::move(options), nullptr);
+  return SubscribeToKeys(topic, std::move(keys), std::move(handler), TakeCurrent(options), nullptr);
 }
 
 Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
                                std::function<void()> on_caught_up) {
-  if (core_->forked()) return SubscriptionInChild(options);
+  if (core_->forked()) return SubscriptionInChild(options.on_refused);
   if (!options.start) options.start = Start::Now();
-  return core_->Subscribe(std::move(filter), std::move(handler), std::move(options), {},
+  return core_->Subscribe(std::move(filter), std::move(handler), TakeCurrent(options), {},
                           {.on_caught_up = std::move(on_caught_up)});
 }
 
 Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
                                      MessageHandler handler, SubscribeOptions options,
                                      std::function<void()> on_caught_up) {
-  if (core_->forked()) return SubscriptionInChild(options);
+  if (core_->forked()) return SubscriptionInChild(options.on_refused);
   if (!options.start) options.start = Start::Now();
-  return core_->Subscribe(Literal(std::string(topic)), std::move(handler), std::move(options),
+  return core_->Subscribe(Literal(std::string(topic)), std::move(handler), TakeCurrent(options),
                           std::move(keys), {.on_caught_up = std::move(on_caught_up)});
 }
 
@@ -182,7 +215,7 @@ Error Client::EnsureTopicsMatching(const TopicFilter& filter, const TopicOptions
                                    std::chrono::milliseconds patience) {
   if (core_->forked()) return ForkedError();
   const auto endpoint = [this] { return core_->BeginRead(); };
-  return client::EnsureTopics(*history_, endpoint, filter, options, patience);
+  return client::EnsureTopics(*history_, endpoint, filter, *CurrentOptions(options), patience);
 }
 
 std::future<PublishOutcome> Client::Publish(std::string_view topic, std::string_view payload,
@@ -192,7 +225,7 @@ std::future<PublishOutcome> Client::Publish(std::string_view topic, std::string_
   if (core_->forked()) {
     promise.set_value(RefusedInChild());
   } else {
-    core_->Publish(topic, payload, options, std::move(promise));
+    core_->Publish(topic, payload, *CurrentOptions(options), std::move(promise));
     client::LoopRunner::BeforeWait();
   }
   return future;
@@ -200,7 +233,7 @@ std::future<PublishOutcome> Client::Publish(std::string_view topic, std::string_
 
 PublishOutcome Client::PublishAndWait(std::string_view topic, std::string_view payload,
                                       const PublishOptions& options) {
-  return core_->forked() ? RefusedInChild() : core_->PublishAndWait(topic, payload, options);
+  return core_->forked() ? RefusedInChild() : core_->PublishAndWait(topic, payload, *CurrentOptions(options));
 }
 
 void Client::Publish(std::string_view topic, std::string_view payload,
@@ -211,16 +244,16 @@ void Client::Publish(std::string_view topic, std::string_view payload,
   }
   client::Completion completion;
   if (done) completion = std::move(done);
-  core_->Publish(topic, payload, options, std::move(completion));
+  core_->Publish(topic, payload, *CurrentOptions(options), std::move(completion));
 }
 
 std::future<PublishOutcome> Client::Put(std::string_view topic, std::string_view key,
                                         std::string_view payload, const PutOptions& options) {
-  return Publish(topic, payload, client::ChangeOf(key, options));
+  return Publish(topic, payload, client::ChangeOf(key, *CurrentOptions(options)));
 }
 void Client::Put(std::string_view topic, std::string_view key, std::string_view payload,
                  const PutOptions& options, PublishCallback done) {
-  Publish(topic, payload, client::ChangeOf(key, options), std::move(done));
+  Publish(topic, payload, client::ChangeOf(key, *CurrentOptions(options)), std::move(done));
 }
 std::future<PublishOutcome> Client::Remove(std::string_view topic, std::string_view key,
                                            const PutOptions& options) {
@@ -238,7 +271,7 @@ std::future<AddOutcome> Client::Add(std::string_view topic, std::string_view key
   if (core_->forked()) {
     promise.set_value({RefusedInChild(), {}});
   } else {
-    core_->Publish(topic, "", client::ChangeOf(key, options, number), std::move(promise));
+    core_->Publish(topic, "", client::ChangeOf(key, *CurrentOptions(options), number), std::move(promise));
     client::LoopRunner::BeforeWait();
   }
   return future;
@@ -249,43 +282,26 @@ void Client::Add(std::string_view topic, std::string_view key, int64_t number,
     if (done) done({RefusedInChild(), {}});
     return;
   }
-  Publish(topic, "", client::ChangeOf(key, options, number), client::CallbackOf(std::move(done)));
-}
-
-std::optional<Message> Client::Get(std::string_view topic, std::string_view key, Error* error,
-                                   std::chrono::milliseconds patience) {
-  std::optional<Message> value;
-  FetchOptions options;
-  options.start = Start::State();
-  options.patience = patience;
-  const FetchResult result =
-      FetchKeys(topic, {std::string(key)}, options, [&value](const Message& message) {
-        value = message;
-        return true;
-      });
-  if (error != nullptr) *error = result.error;
-  return result.ok() ? value : std::nullopt;
+  Publish(topic, "", client::ChangeOf(key, *CurrentOptions(options), number), client::CallbackOf(std::move(done)));
 }
 
 belfry::Mirror Client::Mirror(TopicFilter filter, ChangeHandler on_change) {
-  if (core_->forked()) return belfry::Mirror(nullptr, SubscriptionInChild());
-  const auto table = std::make_shared<client::MirrorTable>(std::move(on_change));
-  return belfry::Mirror(table, core_->Follow(std::move(filter), table));
+  return Mirror(std::move(filter), std::move(on_change), {});
 }
 
-std::optional<uint64_t> Client::Count(std::string_view topic, Error* error,
-                                      std::chrono::milliseconds patience) {
-  const FetchResult result =
-      core_->forked() ? FetchInChild() : history_->Count(topic, patience, core_->BeginRead());
-  if (error != nullptr) *error = result.error;
-  return result.ok() ? std::optional(result.messages) : std::nullopt;
+belfry::Mirror Client::Mirror(TopicFilter filter, ChangeHandler on_change,
+                              const MirrorOptions& options) {
+  const CurrentOptions current(options);
+  if (core_->forked()) return belfry::Mirror(nullptr, SubscriptionInChild((*current).on_refused));
+  const auto table = std::make_shared<client::MirrorTable>(std::move(on_change));
+  return belfry::Mirror(table, core_->Follow(std::move(filter), table, *current));
 }
 
 Hold Client::Join(std::string_view topic, std::string_view member, std::string_view data,
                   HoldOptions options) {
   return Claim(
       core_,
-      {client::Claim::Kind::kMember, std::string(topic), std::string(member), std::move(options)},
+      {client::Claim::Kind::kMember, std::string(topic), std::string(member), TakeCurrent(options)},
       data);
 }
 
@@ -293,13 +309,18 @@ Hold Client::Acquire(std::string_view topic, std::string_view key, LeaseHeldCall
                      LeaseLostCallback on_lost, HoldOptions options) {
   return Claim(core_,
                {client::Claim::Kind::kLease, std::string(topic), std::string(key),
-                std::move(options), std::move(on_held), std::move(on_lost)},
+                TakeCurrent(options), std::move(on_held), std::move(on_lost)},
                core_->client_id());
 }
 
 belfry::Mirror Client::Presence(TopicFilter filter, PresenceHandler on_event) {
-  if (!on_event) return Mirror(std::move(filter));
-  return Mirror(std::move(filter), client::MemberEvents(std::move(on_event)));
+  return Presence(std::move(filter), std::move(on_event), {});
+}
+
+belfry::Mirror Client::Presence(TopicFilter filter, PresenceHandler on_event,
+                                const MirrorOptions& options) {
+  if (!on_event) return Mirror(std::move(filter), nullptr, options);
+  return Mirror(std::move(filter), client::MemberEvents(std::move(on_event)), options);
 }
 
 std::future<Replies> Client::Request(std::string_view topic, std::string_view payload,
@@ -310,7 +331,7 @@ std::future<Replies> Client::Request(std::string_view topic, std::string_view pa
     promise->set_value({ForkedError(), {}});
   } else {
     core_->runner().OnUse();
-    core_->requests().Ask(topic, payload, options,
+    core_->requests().Ask(topic, payload, *CurrentOptions(options),
                           [promise](Replies replies) { promise->set_value(std::move(replies)); });
     client::LoopRunner::BeforeWait();
   }
@@ -324,7 +345,7 @@ void Client::Request(std::string_view topic, std::string_view payload,
     return;
   }
   core_->runner().OnUse();
-  core_->requests().Ask(topic, payload, options,
+  core_->requests().Ask(topic, payload, *CurrentOptions(options),
                         [&core = *core_, done = std::move(done)](Replies replies) {
                           if (done)
                             core.Call([done, replies = std::move(replies)] { done(replies); });
@@ -333,7 +354,7 @@ void Client::Request(std::string_view topic, std::string_view payload,
 
 Worker Client::Work(std::string_view group, std::string_view filter, MessageHandler handler,
                     WorkOptions options) {
-  return BeginWorker(*core_, {std::string(group), std::string(filter), std::move(options)},
+  return BeginWorker(*core_, {std::string(group), std::string(filter), TakeCurrent(options)},
                      std::move(handler), nullptr);
 }
 
@@ -342,48 +363,19 @@ Worker Client::ServeInGroup(std::string_view group, std::string_view filter, Req
   // A group counts as a subscriber of its own.
   client::Server server =
       core_->serving().MakeServer("group " + std::string(group), std::move(handler));
-  return BeginWorker(*core_, {std::string(group), std::string(filter), std::move(options)},
+  return BeginWorker(*core_, {std::string(group), std::string(filter), TakeCurrent(options)},
                      std::move(server.answer), std::move(server.decline));
 }
 
 Subscription Client::Serve(TopicFilter filter, RequestHandler handler, SubscribeOptions options) {
-  if (core_->forked()) return SubscriptionInChild(options);
+  if (core_->forked()) return SubscriptionInChild(options.on_refused);
   const std::string name = std::to_string(static_cast<int>(filter.kind)) + filter.text;
   return core_->Serve(std::move(filter), core_->serving().MakeServer(name, std::move(handler)),
-                      std::move(options));
+                      TakeCurrent(options));
 }
 
 void Client::Reply(const Message& request, std::string_view payload) {
   if (!core_->forked()) core_->serving().Reply(request, payload);
-}
-
-FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,
-                          const FetchVisitor& visit) {
-  return Fetch(topic, options, visit, nullptr);
-}
-FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,
-                          const FetchVisitor& visit, const FetchGapVisitor& on_gap) {
-  if (core_->forked()) return FetchInChild();
-  return history_->Fetch(topic, {}, options, {visit, on_gap}, core_->BeginRead());
-}
-FetchResult Client::FetchKeys(std::string_view topic, const std::vector<std::string>& keys,
-                              const FetchOptions& options, const FetchVisitor& visit,
-                              const FetchGapVisitor& on_gap) {
-  if (core_->forked()) return FetchInChild();
-  // Older brokers ignore the keys, and send all messages.
-  const std::unordered_set<std::string_view> wanted(keys.begin(), keys.end());
-  const FetchVisitor selected = [&](const Message& message) {
-    return !wanted.contains(message.key()) || visit(message);
-  };
-  return history_->Fetch(topic, keys, options, {selected, on_gap}, core_->BeginRead());
-}
-
-FetchResult Client::FetchBefore(std::string_view topic, const Position& before, uint32_t count,
-                                const FetchVisitor& visit, const std::vector<std::string>& keys,
-                                std::chrono::milliseconds patience) {
-  if (core_->forked()) return FetchInChild();
-  return history_->Fetch(topic, keys, {.start = Start::LastMatching(count), .patience = patience},
-                         {visit, nullptr}, core_->BeginRead(), before);
 }
 
 State Client::state() const { return core_->forked() ? State::kClosed : core_->state(); }
@@ -396,12 +388,14 @@ bool Client::Flush(std::chrono::milliseconds timeout) {
 bool Client::Drain(std::chrono::milliseconds timeout) { return Drain(timeout, HandOver::kNo); }
 bool Client::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   if (core_->forked()) return false;
+  const NoCancellation no_cancellation;
   const bool drained = core_->Drain(timeout, hand_over);
   history_->Close();
   return drained;
 }
 void Client::Close() {
   if (core_->forked()) return;
+  const NoCancellation no_cancellation;
   core_->Close();
   history_->Close();
 }

@@ -19,6 +19,7 @@
 #include "client-lib/src/thread_pool.h"
 #include "client-lib/src/time_slice.h"
 #include "common/topic/topic.h"
+#include "common/no_cancellation.h"
 
 namespace belfry::client {
 namespace {
@@ -33,6 +34,8 @@ constexpr int kObserveBatch = 64;
 constexpr Duration kPublishesApart = std::chrono::microseconds(10);
 // How many callbacks one task runs before others get their turn.
 constexpr size_t kCallbackBatch = 256;
+// So many callbacks of CallAtOnce may block before the next one waits. Threads start on demand.
+constexpr int kAtOnceThreads = 8;
 
 SessionSettings SettingsOf(const ClientOptions& options, const Clock& clock) {
   SessionSettings settings;
@@ -75,8 +78,9 @@ ClientCore::ClientCore(ClientOptions options, std::unique_ptr<const Clock> clock
       connector_(std::move(connector)),
       runner_(runner ? std::move(runner) : std::make_shared<CallbackRunner>(options_.executor)),
       in_place_(std::make_shared<CallbackRunner>(MakeInlineExecutor())),
+      at_once_(std::make_shared<CallbackRunner>(MakeThreadPool(kAtOnceThreads))),
       counts_(std::make_shared<DeliveryCounts>()),
-      publishers_read_(HasThreads(*options_.executor)),
+      publishers_read_(AsThreadPool(options_.executor) != nullptr),
       machine_(SettingsOf(options_, *clock_)) {}
 
 ClientCore::~ClientCore() = default;
@@ -99,9 +103,30 @@ void ClientCore::UseLogin(Login login, const std::shared_ptr<Executor>& executor
 }
 
 void ClientCore::Start(std::shared_ptr<NetworkLoop> steps, std::shared_ptr<NetworkLoop> network) {
+  for (CallbackRunner* const runner : Runners()) {
+    runner->OnThreadShortage([core = weak_from_this()] {
+      if (const auto alive = core.lock()) alive->StartMissingThreadsLater();
+    });
+  }
   MutexLock lock(mutex_);
   loops_ = {steps, std::move(network)};
   timer_ = StepTimer::Start(std::move(steps), [self = shared_from_this()] { return self->Step(); });
+}
+
+std::vector<CallbackRunner*> ClientCore::Runners() const {
+  // Tasks of the earlier ones may post to the later ones.
+  std::vector<CallbackRunner*> runners = {at_once_.get(), in_place_.get(), runner_.get()};
+  if (login_ != nullptr) runners.insert(runners.begin(), &login_->runner());
+  return runners;
+}
+
+void ClientCore::StartMissingThreadsLater() {
+  constexpr Duration kTryAgain = std::chrono::milliseconds(50);
+  if (awaits_threads_.exchange(true)) return;
+  SetAlarm(kTryAgain, [this] {
+    awaits_threads_ = false;
+    for (CallbackRunner* const runner : Runners()) runner->StartMissingThread();
+  });
 }
 
 std::optional<Instant> ClientCore::Step() {
@@ -197,7 +222,16 @@ Error ClientCore::AwaitRoom(MutexLock& lock, size_t cost, Instant deadline, bool
 
 void ClientCore::Publish(std::string_view topic, std::string_view payload,
                          const PublishOptions& options, Completion done) {
-  Publish(CheckTopic(topic), topic, payload, options, std::move(done));
+  const bool is_unheard = std::holds_alternative<std::monostate>(done);
+  const Error refused = Publish(CheckTopic(topic), topic, payload, options, std::move(done));
+  if (refused.ok() || !is_unheard) return;
+  Work work;
+  {
+    MutexLock lock(mutex_);
+    machine_.publishes().unheard_failure() = refused;
+    Collect(&work);
+  }
+  Perform(work);
 }
 
 Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view payload,
@@ -229,6 +263,9 @@ Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view 
     work.write_here = (awaited || now - busy_at_ >= kPublishesApart) && !ends_with_write;
     busy_at_ = now;
   }
+  // Most publishes of a burst make no system call.
+  std::optional<NoCancellation> no_cancellation;
+  if (work.frame || refused) no_cancellation.emplace();
   // Before the write, which the result may follow at once.
   const bool reads = awaited && publishers_read_ && !refused && work.frame && work.write_here &&
                      work.transport->TakeInput();
@@ -244,6 +281,8 @@ Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view 
 
 PublishOutcome ClientCore::PublishAndWait(std::string_view topic, std::string_view payload,
                                           const PublishOptions& options) {
+  // The queue points to this thread's stack.
+  const NoCancellation no_cancellation;
   AwaitedOutcome awaited;
   Publish(topic, payload, options, &awaited);
   MutexLock lock(mutex_);
@@ -281,6 +320,20 @@ void ClientCore::TellNotice(Error notice) {
   Perform(work);
 }
 
+void ClientCore::TellRefusal(std::string_view subject, const Error& why) {
+  Work work;
+  {
+    MutexLock lock(mutex_);
+    observations_.emplace_back(RefusalOf(subject, why));
+    Collect(&work);
+  }
+  Perform(work);
+}
+
+void ClientCore::NoteRepeatable(std::string_view subject, const Error& why) {
+  if (notice_limiter_.Admits(why.code, clock_->Now())) observations_.emplace_back(RefusalOf(subject, why));
+}
+
 State ClientCore::state() const {
   MutexLock lock(mutex_);
   return machine_.state();
@@ -297,8 +350,7 @@ std::string ClientCore::BeginRead() const {
   return machine_.in_session() ? machine_.endpoint() : "";
 }
 
-template <class Done>
-bool ClientCore::Await(MutexLock& lock, std::chrono::milliseconds timeout, Done done) {
+bool ClientCore::Await(MutexLock& lock, std::chrono::milliseconds timeout, const std::function<bool()>& done) {
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
   ++waiters_;
   bool in_time = done();
@@ -325,72 +377,6 @@ bool ClientCore::Flush(std::chrono::milliseconds timeout) {
   const uint64_t last = machine_.publishes().last_id();
   return Await(lock, timeout,
                [&]() BELFRY_REQUIRES(mutex_) { return machine_.publishes().SettledThrough(last); });
-}
-
-bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
-  const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
-  const bool workers_stopped = StopWorkers(until);
-  const bool servers_stopped = serving_.Stop(until);
-  const bool handlers_ended = StopSubscriptions(until);
-  const bool stopped = AwaitResults(until) && handlers_ended && servers_stopped && workers_stopped;
-  const bool in_time = ReleaseHeldValues(until, hand_over) && stopped;
-  runner_->OnClosing();
-  Work work;
-  {
-    MutexLock lock(mutex_);
-    machine_.Drain(&work.effects);
-    Collect(&work);
-    changed_.notify_all();
-  }
-  Perform(work);
-  const bool flushed =
-      Flush(std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now()));
-  Close();
-  return in_time && flushed;
-}
-
-void ClientCore::Close() {
-  runner_->OnClosing();
-  // First: what they post to the executor is waited for by AwaitEnd.
-  requests().Close();
-  held_values().Close();
-  for (const auto& worker : Workers()) worker->End(MakeError(ErrorCode::kClientClosed));
-  serving_.Stop(std::chrono::steady_clock::now());
-  // Enough to write the replies, and little delay if the node is silent.
-  constexpr std::chrono::milliseconds kLastRepliesWait{250};
-  if (serving_.TakeDeclined()) Flush(kLastRepliesWait);
-  Work work;
-  {
-    MutexLock lock(mutex_);
-    machine_.Close(clock_->Now(), &work.effects);
-    Collect(&work);
-    changed_.notify_all();
-  }
-  Perform(work);
-  fanout_.Close();
-  if (saver_ != nullptr) saver_->Stop();
-}
-
-void ClientCore::AwaitEnd() {
-  // A task of another client on this executor may stand in the way of ours, and so may this very
-  // thread.
-  if (runner_->InsideExecutor() || in_place_->Inside() || (login_ != nullptr && login_->Inside()))
-    return;
-  if (timer_ != nullptr && timer_->InThread()) return;
-  LoopRunner::BeforeWait();
-  {
-    MutexLock lock(mutex_);
-    while (!machine_.over()) changed_.wait(lock);
-  }
-  if (timer_ != nullptr) timer_->Join();
-  if (login_ != nullptr) login_->WaitUntilIdle();
-  in_place_->WaitUntilIdle();
-  runner_->WaitUntilIdle();
-  // What the last handlers did counts, too.
-  if (saver_ != nullptr) saver_->Finish();
-  // A loop whose own thread drops the last reference is not joined. That thread would then free
-  // its OpenSSL state while the process exits.
-  for (const auto& loop : loops_) loop->AwaitTurn();
 }
 
 ClientStats ClientCore::stats() const {
@@ -435,7 +421,12 @@ void ClientCore::Collect(Work* work) {
   if (!callbacks_.empty() && !calling_back_) work->call_back = calling_back_ = true;
 
   for (StateChange& change : effects.changes) {
-    if (!options_.on_state) break;
+    if (!options_.on_state) {
+      const Error& why = change.reason;
+      const bool is_of_broker = why && why.code < Error::kClientClosed;
+      if (is_of_broker && !why.retryable) NoteRepeatable("the session", why);
+      continue;
+    }
     // An observer that lags need not see each failed try.
     auto* last = observations_.empty() ? nullptr : std::get_if<StateChange>(&observations_.back());
     if (last != nullptr && last->state == change.state) {
@@ -445,7 +436,13 @@ void ClientCore::Collect(Work* work) {
     }
   }
   for (Error& notice : effects.notices) {
-    if (options_.on_notice) observations_.push_back(std::move(notice));
+    if (options_.on_notice || notice_limiter_.Admits(notice.code, clock_->Now())) {
+      observations_.push_back(std::move(notice));
+    }
+  }
+  if (std::optional<Error>& failure = machine_.publishes().unheard_failure()) {
+    NoteRepeatable("a publish without a callback", *failure);
+    failure.reset();
   }
   // Both: told at each publish that fits, it would be told too often; told at half, what was
   // refused may not fit.
@@ -521,7 +518,7 @@ void ClientCore::Observe(const Observation& observation) {
   if (const StateChange* change = std::get_if<StateChange>(&observation)) {
     options_.on_state(*change);
   } else if (const Error* notice = std::get_if<Error>(&observation)) {
-    options_.on_notice(*notice);
+    options_.on_notice ? options_.on_notice(*notice) : PrintNotice(*notice);
   } else {
     options_.on_publish_room();
   }

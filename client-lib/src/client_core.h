@@ -41,6 +41,7 @@
 #include "client-lib/src/transport.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "client-lib/src/notices.h"
 
 namespace belfry::client {
 
@@ -75,7 +76,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
                          LocalSubscription::Calls calls = {});
   Subscription Serve(TopicFilter filter, Server server, SubscribeOptions options);
   // The subscription of a Mirror.
-  Subscription Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table);
+  Subscription Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table, const MirrorOptions& given = {});
   void Publish(std::string_view topic, std::string_view payload, const PublishOptions& options,
                Completion done);
   PublishOutcome PublishAndWait(std::string_view topic, std::string_view payload,
@@ -109,14 +110,19 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void ForgetTopic(const std::string& topic);
   void ConfirmTopic(const std::string& topic);
   std::vector<Contact::Danger> CheckContact();
+  Duration DangerOf(const std::string& topic);
   // Runs code of the application on the executor; CallInOrder one callback after the other.
   void Call(std::function<void()> callback);
   void CallInOrder(std::function<void()> callback);
+  // The same on a thread of the library, whatever the executor is doing.
+  void CallAtOnce(std::function<void()> callback);
   void TellNotice(Error notice) BELFRY_EXCLUDES(mutex_);
+  // Something has ended that has no callback for it. `subject`: as in RefusalOf.
+  void TellRefusal(std::string_view subject, const Error& why) BELFRY_EXCLUDES(mutex_);
   // A handler or callback threw: counted, and told to on_notice.
   void OnThrew(std::string_view what) BELFRY_EXCLUDES(mutex_);
   const std::string& client_id() const { return options_.client_id; }
-  bool InsideCallback() const { return runner_->Inside(); }
+  bool InsideCallback() const { return runner_->Inside() || at_once_->Inside(); }
   CallbackRunner& runner() { return *runner_; }
 
   // In a forked child nothing else may be called.
@@ -129,9 +135,10 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   bool WaitUntilConnected(std::chrono::milliseconds timeout);
   bool Flush(std::chrono::milliseconds timeout);
   bool Drain(std::chrono::milliseconds timeout, HandOver hand_over = HandOver::kNo);
-  void Close();
-  // After Close: waits for the transport, the timer and all callbacks, unless inside a task of the
-  // executor.
+  // `linger`: how long a session may take to settle the publishes that were accepted.
+  void Close(std::chrono::milliseconds linger = {});
+  // After Close: waits for the transport, the timer and the callbacks that get their turn, unless
+  // inside a task of the executor.
   void AwaitEnd();
   ClientStats stats() const;
 
@@ -139,9 +146,14 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   std::vector<std::shared_ptr<GroupWorker>> Workers();
   // The first steps of Drain. False: the time was over first.
   bool StopWorkers(Instant until);
-  bool StopSubscriptions(Instant until);
+  bool StopSubscriptions(Instant until, CallbackRunner::Progress& progress);
   bool AwaitResults(Instant until);
-  bool ReleaseHeldValues(Instant until, HandOver hand_over);
+  bool StopLeases(Instant until, CallbackRunner::Progress& progress);
+  bool ReleaseHeldValues(Instant until, HandOver hand_over, CallbackRunner::Progress& progress);
+  void Linger(std::chrono::milliseconds time);
+  // Those that may have a pool.
+  std::vector<CallbackRunner*> Runners() const;
+  void StartMissingThreadsLater();
 
   class Attempt;
   struct Work {
@@ -212,10 +224,11 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void Dial(const Endpoint& endpoint, LoginAnswer login);
   void RenewLogin();
   void Collect(Work* work) BELFRY_REQUIRES(mutex_);
+  // For a refusal that may be repeated with each attempt.
+  void NoteRepeatable(std::string_view subject, const Error& why) BELFRY_REQUIRES(mutex_);
   void Perform(Work& work) BELFRY_EXCLUDES(mutex_);
   // Until `done` says so; false when the time is over.
-  template <class Done>
-  bool Await(MutexLock& lock, std::chrono::milliseconds timeout, Done done) BELFRY_REQUIRES(mutex_);
+  bool Await(MutexLock& lock, std::chrono::milliseconds timeout, const std::function<bool()>& done) BELFRY_REQUIRES(mutex_);
 
   void RunObservers();
   void Observe(const Observation& observation);
@@ -227,6 +240,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   const std::unique_ptr<Connector> connector_;
   const std::shared_ptr<CallbackRunner> runner_;
   const std::shared_ptr<CallbackRunner> in_place_;
+  const std::shared_ptr<CallbackRunner> at_once_;
+  std::atomic<bool> awaits_threads_{false};
   SerialQueue calls_in_order_;
   const std::shared_ptr<DeliveryCounts> counts_;
   // Null without a position store.
@@ -264,6 +279,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // What waits for the observers, and for outcome callbacks; and whether a task for it is posted.
   std::deque<Observation> observations_ BELFRY_GUARDED_BY(mutex_);
   std::deque<SettledPublish> callbacks_ BELFRY_GUARDED_BY(mutex_);
+  NoticeLimiter notice_limiter_ BELFRY_GUARDED_BY(mutex_);
   bool observing_ BELFRY_GUARDED_BY(mutex_) = false;
   bool calling_back_ BELFRY_GUARDED_BY(mutex_) = false;
   Alarms alarms_ BELFRY_GUARDED_BY(mutex_);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What the core offers to requests and held values (library_part.h), and to workers of groups.
-#include <future>
 #include <utility>
 
 #include "client-lib/src/call_guarded.h"
@@ -9,7 +8,6 @@
 #include "client-lib/src/deadline.h"
 #include "client-lib/src/group_worker.h"
 #include "client-lib/src/held_values.h"
-#include "client-lib/src/loop_runner.h"
 #include "client-lib/src/requests.h"
 
 namespace belfry::client {
@@ -40,48 +38,6 @@ std::vector<std::shared_ptr<GroupWorker>> ClientCore::Workers() {
     if (auto worker = known.lock()) workers.push_back(std::move(worker));
   }
   return workers;
-}
-
-bool ClientCore::StopWorkers(Instant until) {
-  refuses_workers_ = true;
-  const auto workers = Workers();
-  for (const auto& worker : workers) worker->BeginStop();
-  bool in_time = true;
-  for (const auto& worker : workers) in_time = worker->AwaitStop(until) && in_time;
-  return in_time;
-}
-
-bool ClientCore::StopSubscriptions(Instant until) {
-  refuses_subscriptions_ = true;
-  auto stopped = fanout_.All();
-  // The library's own subscriptions stay, so that a running handler still gets its replies.
-  std::erase_if(stopped, [this](const auto& local) { return !local->RunsOn(*runner_); });
-  for (const auto& local : stopped) local->Silence();
-  // A handler that is stuck must not cost the other subscriptions their positions.
-  if (saver_ != nullptr) saver_->SaveSoon();
-  LoopRunner::BeforeWait();
-  // Also for the handlers of subscriptions and workers that have ended before.
-  const bool in_time = runner_->AwaitHandlers(until);
-  return (saver_ == nullptr || saver_->SaveBy(until)) && in_time;
-}
-
-bool ClientCore::AwaitResults(Instant until) {
-  bool in_time = true;
-  for (const auto& worker : Workers()) in_time = worker->AwaitResults(until) && in_time;
-  return in_time;
-}
-
-bool ClientCore::ReleaseHeldValues(Instant until, HandOver hand_over) {
-  // The next owner of a lease begins when all callbacks have finished.
-  if (held_values().has_leases() &&
-      !(runner_->InsideExecutor() ? runner_->AwaitHandlers(until)
-                                  : runner_->WaitUntilIdleOrStalled(until))) {
-    return false;
-  }
-  const auto released = std::make_shared<std::promise<void>>();
-  const std::future<void> all_released = released->get_future();
-  held_values().Drain(hand_over, [released] { released->set_value(); });
-  return all_released.wait_until(until) == std::future_status::ready;
 }
 
 Subscription ClientCore::ServeClientTopic(std::string topic, Server server,
@@ -173,6 +129,17 @@ std::vector<Contact::Danger> ClientCore::CheckContact() {
   }
   Perform(work);
   return in_danger;
+}
+
+Duration ClientCore::DangerOf(const std::string& topic) {
+  MutexLock lock(mutex_);
+  return machine_.contact().DangerOf(topic, clock_->Now());
+}
+
+void ClientCore::CallAtOnce(std::function<void()> callback) {
+  at_once_->Post([self = shared_from_this(), callback = std::move(callback)] {
+    CallGuarded(callback, [&](std::string_view what) { self->OnThrew(what); });
+  });
 }
 
 void ClientCore::Call(std::function<void()> callback) {

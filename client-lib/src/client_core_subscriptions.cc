@@ -13,6 +13,7 @@
 #include "client-lib/src/options_check.h"
 #include "common/topic/filter.h"
 #include "common/topic/topic.h"
+#include "common/no_cancellation.h"
 
 namespace belfry::client {
 namespace {
@@ -49,7 +50,7 @@ LocalSubscription::Calls ClientCore::CallsOf(LocalSubscription::Calls calls) {
 Error ClientCore::CheckSubscribe(const TopicFilter& filter, SubscribeOptions* options) {
   if (options->parallel < 1 || options->parallel > kParallelMax) {
     options->parallel = 1;
-    return Invalid("parallel: must be 1 to 1024");
+    return Invalid("concurrency: must be 1 to 1024");
   }
   if (options->start && filter.kind != TopicFilter::Kind::kLiteral &&
       (options->start->kind() == Start::Kind::kOffset ||
@@ -87,7 +88,14 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
                                    SubscribeOptions options,
                                    std::optional<std::vector<std::string>> keys,
                                    LocalSubscription::Calls calls) {
+  const NoCancellation no_cancellation;
   runner_->OnUse();
+  if (options.concurrency != 1) options.parallel = options.concurrency;
+  if (!options.on_refused) {
+    options.on_refused = [core = weak_from_this(), text = filter.text](const Error& why) {
+      if (const auto alive = core.lock()) alive->TellRefusal("the subscription to " + text, why);
+    };
+  }
   if (options.queue_messages_max == 0) {
     options.queue_messages_max = options_.subscription_queue_messages_max;
   }
@@ -102,10 +110,7 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
                                                    std::move(options), std::move(keys), runner,
                                                    counts_, CallsOf(std::move(calls)));
   if (serves) serving_.Add(local);
-  if (wrong.ok() && !name.empty() && !saver_->Add(name, local)) {
-    wrong = Invalid(
-        "name: already used by another subscription of this client; end that subscription first");
-  }
+  if (wrong.ok() && !name.empty()) wrong = saver_->Add(name, local);
   if (!wrong.ok()) {
     local->Refuse(std::move(wrong));
     return Subscription(std::move(local));
@@ -130,16 +135,19 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
   return Subscription(std::move(local));
 }
 
-Subscription ClientCore::Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table) {
+Subscription ClientCore::Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table, const MirrorOptions& given) {
   SubscribeOptions options;
+  options.on_refused = given.on_refused;
   options.start = belfry::Start::State();
   options.on_attached = [table](const TopicAttached& attached) { table->OnAttached(attached); };
   LocalSubscription::Calls calls;
   calls.on_values = [table](std::string_view topic) { table->OnValuesSent(topic); };
+  calls.on_complete = given.on_complete;
   const Error wrong = CheckFilter(filter);
-  // Without a handler it needs no executor, so a handler can wait for it.
+  // Without callbacks it needs no executor, so a handler can wait for it.
+  const bool calls_back = table->has_handler() || given.on_complete || given.on_refused;
   return Subscribe(
-      wrong, table->has_handler() ? runner_ : in_place_, std::move(filter),
+      wrong, calls_back ? runner_ : in_place_, std::move(filter),
       [table](const Message& message) { table->OnMessage(message); }, std::move(options), {},
       std::move(calls));
 }

@@ -26,6 +26,12 @@ std::vector<Contact::Danger> Contact::InDanger(Instant now) const {
   return found;
 }
 
+Duration Contact::DangerOf(const std::string& topic, Instant now) const {
+  const auto found = topics_.find(topic);
+  if (found == topics_.end()) return Duration(0);
+  return std::max(now - std::max(found->second, danger_), Duration(0));
+}
+
 void Contact::Add(const std::string& topic) {
   if (topics_.try_emplace(topic).second && partitioned()) to_ask_.push_back(topic);
 }

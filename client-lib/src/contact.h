@@ -31,6 +31,8 @@ class Contact {
 
   bool partitioned() const { return state_ == State::kPartitioned; }
   std::vector<Danger> InDanger(Instant now) const;
+  // For how long one topic has been in danger; 0 if it is not.
+  Duration DangerOf(const std::string& topic, Instant now) const;
 
   // The client holds or awaits keys in this topic, until Remove.
   void Add(const std::string& topic);

@@ -42,39 +42,52 @@ class TaskQueue {
     stopped_ = true;
     ready_.notify_all();
   }
+  bool needs_thread() const {
+    MutexLock lock(mutex_);
+    return tasks_.size() > free_;
+  }
+  bool HasAdvanced(size_t threads, uint64_t* begun) const {
+    MutexLock lock(mutex_);
+    return std::exchange(*begun, begun_) != begun_ || busy_ < threads;
+  }
   // Until stopped and empty.
   void Run() {
-    while (true) {
+    for (size_t own = 0;; own = 1) {
       std::function<void()> task;
       {
         MutexLock lock(mutex_);
+        busy_ -= own;
         ++free_;
         while (tasks_.empty() && !stopped_) ready_.wait(lock);
         --free_;
         if (tasks_.empty()) return;
         task = std::move(tasks_.front());
         tasks_.pop_front();
+        ++busy_;
+        ++begun_;
       }
       task();
     }
   }
 
  private:
-  Mutex mutex_;
+  mutable Mutex mutex_;
   Condition ready_;
   std::deque<std::function<void()>> tasks_ BELFRY_GUARDED_BY(mutex_);
   size_t free_ BELFRY_GUARDED_BY(mutex_) = 0;
+  size_t busy_ BELFRY_GUARDED_BY(mutex_) = 0;
+  uint64_t begun_ BELFRY_GUARDED_BY(mutex_) = 0;
   bool stopped_ BELFRY_GUARDED_BY(mutex_) = false;
 };
 
 // Its threads begin when there is something to do: many clients only listen, and most of them hear
 // nothing for long.
-class ThreadPool final : public Executor {
+class LazyPool final : public client::ThreadPool {
  public:
-  explicit ThreadPool(int threads) : threads_max_(static_cast<size_t>(std::max(threads, 1))) {
+  explicit LazyPool(int threads) : threads_max_(static_cast<size_t>(std::max(threads, 1))) {
     pthread_sigmask(SIG_SETMASK, nullptr, &signals_);
   }
-  ~ThreadPool() override {
+  ~LazyPool() override {
     if (LostThreadsInFork()) {
       // Kept, because they can be neither joined nor detached here.
       new auto(std::move(threads_));
@@ -88,7 +101,15 @@ class ThreadPool final : public Executor {
   void Post(std::function<void()> task) override {
     if (!queue_->Push(std::move(task)) && !complete_.load(std::memory_order_relaxed)) AddThread();
   }
-  bool LostThreadsInFork() const {
+  size_t threads_max() const override { return threads_max_; }
+  bool is_short_of_threads() const override { return is_short_.load(); }
+  void StartMissingThread() override {
+    if (is_short_.exchange(false) && queue_->needs_thread()) AddThread();
+  }
+  bool HasAdvanced(uint64_t* begun) const override {
+    return queue_->HasAdvanced(is_short_ ? 0 : threads_max_, begun);
+  }
+  bool LostThreadsInFork() const override {
     const pid_t owner = process_.load(std::memory_order_relaxed);
     return owner != 0 && owner != getpid();
   }
@@ -107,7 +128,7 @@ class ThreadPool final : public Executor {
         queue->Run();
       });
     } catch (const std::system_error&) {
-      // The system has no thread to spare: the next task tries again.
+      is_short_ = true;
     }
     pthread_sigmask(SIG_SETMASK, &own, nullptr);
     complete_.store(threads_.size() == threads_max_, std::memory_order_relaxed);
@@ -117,6 +138,7 @@ class ThreadPool final : public Executor {
   sigset_t signals_;
   const std::shared_ptr<TaskQueue> queue_ = std::make_shared<TaskQueue>();
   std::atomic<bool> complete_{false};
+  std::atomic<bool> is_short_{false};
   // The process that has its threads, or 0 before the first thread.
   std::atomic<pid_t> process_{0};
   Mutex mutex_;
@@ -146,31 +168,33 @@ class InlineExecutor final : public Executor {
   }
 };
 
+// A shared_ptr tells the type of its deleter, and so which executors the library has made.
+template <class Own>
+struct OwnDeleter {
+  void operator()(Own* executor) const { delete executor; }
+};
+
 }  // namespace
 
 Executor::~Executor() = default;
 
 std::shared_ptr<Executor> MakeThreadPool(int threads) {
-  return std::make_shared<ThreadPool>(threads);
+  return {new LazyPool(threads), OwnDeleter<LazyPool>()};
 }
 
-std::shared_ptr<Executor> MakeInlineExecutor() { return std::make_shared<InlineExecutor>(); }
+std::shared_ptr<Executor> MakeInlineExecutor() { return {new InlineExecutor, OwnDeleter<InlineExecutor>()}; }
 
 }  // namespace belfry
 
 namespace belfry::client {
 
-bool HasThreads(const Executor& executor) {
-  return dynamic_cast<const ThreadPool*>(&executor) != nullptr;
+ThreadPool* AsThreadPool(const std::shared_ptr<Executor>& executor) {
+  if (std::get_deleter<OwnDeleter<LazyPool>>(executor) == nullptr) return nullptr;
+  return static_cast<ThreadPool*>(executor.get());
 }
 
-bool LostThreadsInFork(const Executor& executor) {
-  const auto* const pool = dynamic_cast<const ThreadPool*>(&executor);
-  return pool != nullptr && pool->LostThreadsInFork();
-}
-
-bool IsInline(const Executor& executor) {
-  return dynamic_cast<const InlineExecutor*>(&executor) != nullptr;
+bool IsInline(const std::shared_ptr<Executor>& executor) {
+  return std::get_deleter<OwnDeleter<InlineExecutor>>(executor) != nullptr;
 }
 
 bool InsideInlineTask() { return waiting != nullptr; }

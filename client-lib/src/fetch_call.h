@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <functional>
 
 #include "belfry/error.h"
 #include "belfry/v1/broker.pb.h"
@@ -33,6 +34,10 @@ class FetchCall {
   // Waits at most that long; then it is over. Nothing more is read from the network until it is
   // called again.
   virtual Answer Next(std::chrono::milliseconds patience) = 0;
+  // Next without blocking: `then` gets the answer on the event loop, and must keep the call alive.
+  virtual void NextThen(std::chrono::milliseconds patience, std::function<void(Answer)> then) {
+    then(Next(patience));
+  }
   // Next ends, now or when it is called.
   virtual void Cancel() = 0;
   // The connection served an earlier call, and may have died since.
@@ -42,11 +47,13 @@ class FetchCall {
 class Fetcher {
  public:
   enum class Connection : uint8_t { kIdleOrNew, kNew };
+  // Whether the reader will call Next or NextThen.
+  enum class Reader : uint8_t { kBlocks, kCallsBack };
 
   virtual ~Fetcher() = default;
   // Null if no call can be made now; *error then says why.
   virtual std::shared_ptr<FetchCall> Create(const std::string& endpoint,
-                                            const v1::FetchRequest& request, Connection connection,
+                                            const v1::FetchRequest& request, Connection connection, Reader reader,
                                             Error* error) = 0;
   // The same for another method, whose response comes as a batch.
   virtual std::shared_ptr<FetchCall> CreateOther(const std::string& /*endpoint*/,

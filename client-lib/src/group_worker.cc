@@ -13,6 +13,7 @@
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/thread_pool.h"
 #include "client-lib/src/time_slice.h"
+#include "common/no_cancellation.h"
 #include "common/topic/client_topics.h"
 #include "common/topic/filter.h"
 #include "common/topic/group_topics.h"
@@ -450,6 +451,8 @@ void GroupWorker::Refuse(ClientCore& core, const Error& why) {
   }
   if (membership_.options.on_refused) {
     Call(core, [this, why] { membership_.options.on_refused(why); });
+  } else {
+    core.TellRefusal("the worker of the group " + membership_.group, why);
   }
   End(why);
 }
@@ -530,6 +533,7 @@ Error Worker::error() const {
 }
 void Worker::Stop() {
   if (worker_ == nullptr || worker_->forked()) return;
+  const NoCancellation no_cancellation;
   worker_->BeginStop();
   worker_->AwaitStop(Instant::max());
 }

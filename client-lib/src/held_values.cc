@@ -108,6 +108,25 @@ void HeldValues::Remove(ClaimPointer claim) {
   });
 }
 
+void HeldValues::OnDanger(std::string topic, Duration danger) {
+  Run([this, topic = std::move(topic), danger] { GiveUpLeases(topic, danger); });
+}
+
+void HeldValues::EndLeases(std::function<void(std::vector<ClaimPointer>)> done) {
+  Run([this, done = std::move(done)] {
+    draining_ = true;
+    std::vector<ClaimPointer> holders;
+    for (auto& [topic_name, topic] : topics_) {
+      for (auto& [name, key] : topic.keys) {
+        if (key.kind != Claim::Kind::kLease || key.claimants.empty()) continue;
+        key.stopping = holders.emplace_back(key.claimants.front().claim);
+        EndClaims(key, MakeError(ErrorCode::kClientClosed));
+      }
+    }
+    done(std::move(holders));
+  });
+}
+
 void HeldValues::Drain(HandOver hand_over, std::function<void()> done) {
   Run([this, hand_over, done = std::move(done)] {
     draining_ = true;
@@ -119,7 +138,12 @@ void HeldValues::Drain(HandOver hand_over, std::function<void()> done) {
       ReconcileAll(topic, [&](Key& key) {
         const bool stays = hand_over == HandOver::kYes && key.kind == Claim::Kind::kMember;
         if (stays && !key.claimants.empty()) key.written = false;
+        if (key.kind == Claim::Kind::kLease && !key.claimants.empty()) {
+          key.stopping = key.claimants.front().claim;
+        }
         EndClaims(key, MakeError(ErrorCode::kClientClosed));
+        const ClaimPointer holder = std::exchange(key.stopping, nullptr);
+        if (holder != nullptr && !holder->AwaitLoss(Instant())) key.written = false;
       });
     }
   });
@@ -277,7 +301,7 @@ void HeldValues::TakeSeen(const Name& name, Key& key) {
 
 void HeldValues::Reconcile(const Name& name) {
   Key* const key = Find(name);
-  if (key == nullptr || key->write != 0) return;
+  if (key == nullptr || key->write != 0 || key->stopping != nullptr) return;
   TakeSeen(name, *key);
   if (key->stage == Key::Stage::kToRelease && !key->written) {
     if (key->claimants.empty()) return Forget(name);
@@ -421,9 +445,7 @@ void HeldValues::GiveUpLeases(const std::string& topic, Duration danger) {
   const auto found = topics_.find(topic);
   if (found == topics_.end() || leases_ == 0) return;
   for (auto& [name, key] : found->second.keys) {
-    if (key.claimants.empty()) continue;
-    const Claim& claim = *key.claimants.front().claim;
-    if (!claim.lease_number() || danger < claim.wanted().options.leave_after * 3 / 4) continue;
+    if (key.claimants.empty() || !key.claimants.front().claim->IsOverdue(danger)) continue;
     Lose(key, "the client has not reached the topic's leader for almost leave_after");
     Doubt(key);
     Reconcile({topic, name});

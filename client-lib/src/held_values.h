@@ -37,7 +37,13 @@ class HeldValues final : public LibraryPart {
   void Add(ClaimPointer claim, std::string data);
   void Update(ClaimPointer claim, std::string data);
   void Remove(ClaimPointer claim);
-  // Ends all claims. `done`, on any thread, when the broker has stored their releases.
+  // The broker may have missed this client for so long in this topic.
+  void OnDanger(std::string topic, Duration danger);
+  // Ends the claims of leases, which the broker keeps until Drain, and takes no new claims. `done`
+  // gets those that may have held a lease, on any thread.
+  void EndLeases(std::function<void(std::vector<ClaimPointer>)> done);
+  // Ends all claims. A lease whose on_lost has not returned is left to expire. `done`, on any
+  // thread, when the broker has stored the releases of the others.
   void Drain(HandOver hand_over, std::function<void()> done);
   // The client has a lease, or waits for one.
   bool has_leases() const { return leases_ != 0; }
@@ -76,6 +82,8 @@ class HeldValues final : public LibraryPart {
     uint64_t lease_number = 0;
     // Where the lease was freed, while the client waits for its turn.
     std::optional<Position> freed_at{};
+    // The last holder of a lease, between EndLeases and Drain. Nothing is written meanwhile.
+    ClaimPointer stopping{};
   };
   struct Topic {
     Subscription log{};

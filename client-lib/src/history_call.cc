@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client-lib/src/history_call.h"
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -13,6 +15,7 @@
 #include "client-lib/src/loop_runner.h"
 #include "client-lib/src/make_error.h"
 #include "common/mutex.h"
+#include "common/no_cancellation.h"
 #include "net/rpc/client_connection.h"
 
 namespace belfry::client {
@@ -46,10 +49,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   void Start(LoginCaller* login) {
     if (login == nullptr) return Dial(LoginAnswer());
     login->Ask([self = shared_from_this()](LoginAnswer answer) { self->Dial(std::move(answer)); },
-               [this] {
-                 MutexLock lock(mutex_);
-                 return ended_.has_value();
-               });
+               [this] { return has_ended(); });
   }
   void Cancel() {
     reactor().Post([self = shared_from_this()] { self->End(Cancelled("cancelled")); });
@@ -61,18 +61,35 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
     });
   }
 
-  // Waits for a batch or the end; false if there is neither in time.
-  bool Await(Instant deadline) {
+  // Waits for a batch, the end or the deadline.
+  void Await(Instant deadline) {
     LoopRunner::BeforeWait();
     MutexLock lock(mutex_);
     while (!batch_ && !ended_) {
       if (deadline == Instant::max()) {
         changed_.wait(lock);
       } else if (changed_.wait_until(lock, deadline) == std::cv_status::timeout) {
-        return batch_ || ended_;
+        return;
       }
     }
-    return true;
+  }
+  // The same without blocking; `then` runs on the loop.
+  void AwaitThen(Instant deadline, std::function<void()> then) {
+    reactor().Post([self = shared_from_this(), deadline, then = std::move(then)]() mutable {
+      self->waiter_ = std::move(then);
+      if (self->has_batch() || self->has_ended()) return self->WakeWaiter();
+      if (deadline == Instant::max()) return;
+      self->timer_.emplace(self->reactor(), [stream = self.get()] { stream->WakeWaiter(); });
+      self->timer_->StartOnce(std::max(deadline - self->reactor().clock().Now(), Duration(0)));
+    });
+  }
+  bool has_batch() {
+    MutexLock lock(mutex_);
+    return batch_.has_value();
+  }
+  bool has_ended() {
+    MutexLock lock(mutex_);
+    return ended_.has_value();
   }
   std::optional<FrameBytes> TakeBatch() {
     MutexLock lock(mutex_);
@@ -110,6 +127,12 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
 
   reactor::Reactor& reactor() const { return loop_->reactor(); }
 
+  // In a task of its own, because the waiter may end the call.
+  void WakeWaiter() {
+    if (waiter_) reactor().Post(std::exchange(waiter_, nullptr));
+    timer_.reset();
+  }
+
   void Dial(LoginAnswer login) {
     reactor().Post([self = shared_from_this(), login = std::move(login)]() mutable {
       self->DialAs(std::move(login));
@@ -124,7 +147,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
       if (no_login_) {
         ended_ = Status();
         changed_.notify_all();
-        return;
+        return WakeWaiter();
       }
     }
     authorization_ = std::move(login.authorization);
@@ -149,6 +172,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   }
   void OnBatch(FrameBytes batch) {
     call_->PauseReading();
+    WakeWaiter();
     MutexLock lock(mutex_);
     batch_ = std::move(batch);
     changed_.notify_all();
@@ -171,6 +195,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
       if (!ended_) ended_ = MakeStatus(how.code(), MessageOf(how));
       changed_.notify_all();
     }
+    WakeWaiter();
     const std::shared_ptr<Stream> self = std::exchange(self_, nullptr);
     call_ = nullptr;
     connection_.reset();
@@ -189,6 +214,8 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   std::shared_ptr<Stream> self_;  // from DialAs to End
   std::unique_ptr<FetchConnection> connection_;
   rpc::Call* call_ = nullptr;
+  std::function<void()> waiter_;
+  std::optional<reactor::Timer> timer_;
 
   Mutex mutex_;
   std::condition_variable_any changed_;
@@ -220,7 +247,21 @@ class HistoryCall final : public FetchCall {
 
   Answer Next(std::chrono::milliseconds patience) override {
     if (heard_) stream_->Resume();
-    const bool late = !stream_->Await(DeadlineAfter(std::chrono::steady_clock::now(), patience));
+    stream_->Await(DeadlineAfter(std::chrono::steady_clock::now(), patience));
+    return TakeAnswer();
+  }
+  void NextThen(std::chrono::milliseconds patience, std::function<void(Answer)> then) override {
+    if (heard_) stream_->Resume();
+    stream_->AwaitThen(DeadlineAfter(std::chrono::steady_clock::now(), patience),
+                       [this, then = std::move(then)] { then(TakeAnswer()); });
+  }
+  void Cancel() override { stream_->Cancel(); }
+  bool reused() const override { return stream_->reused(); }
+
+ private:
+  Answer TakeAnswer() {
+    // First, because a last batch comes before the end.
+    const bool late = !stream_->has_ended();
     Answer answer;
     answer.batch = stream_->TakeBatch();
     if (answer.batch) {
@@ -247,10 +288,6 @@ class HistoryCall final : public FetchCall {
     return answer;
   }
 
-  void Cancel() override { stream_->Cancel(); }
-  bool reused() const override { return stream_->reused(); }
-
- private:
   const std::shared_ptr<Stream> stream_;
   bool heard_ = false;
 };
@@ -263,20 +300,22 @@ class HistoryFetcher final : public Fetcher {
       : loop_(std::move(loop)), connections_(std::move(connections)), login_(std::move(login)) {}
 
   std::shared_ptr<FetchCall> Create(const std::string& endpoint, const v1::FetchRequest& request,
-                                    Connection connection, Error* error) override {
-    return Begin(endpoint, kFetchMethod, request.SerializeAsString(), connection, error);
+                                    Connection connection, Reader reader, Error* error) override {
+    return Begin(endpoint, kFetchMethod, request.SerializeAsString(), connection, reader, error);
   }
   std::shared_ptr<FetchCall> CreateOther(const std::string& endpoint, std::string_view method,
                                          const std::string& request, Error* error) override {
-    return Begin(endpoint, method, request, Connection::kNew, error);
+    return Begin(endpoint, method, request, Connection::kNew, Reader::kBlocks, error);
   }
   void Close() override { pool_->Close(); }
 
  private:
   std::shared_ptr<FetchCall> Begin(const std::string& endpoint, std::string_view method,
-                                   std::string request, Connection connection, Error* error) {
+                                   std::string request, Connection connection, Reader reader,
+                                   Error* error) {
+    const NoCancellation no_cancellation;
     Stream::Route route{.loop = loop_, .pool = pool_};
-    if (loop_->InThread()) {
+    if (reader == Reader::kBlocks && loop_->InThread()) {
       // The loop cannot serve a call for which its own thread waits.
       route = {.loop = NetworkLoop::Get(/*shared=*/false, error), .pool = nullptr};
       if (route.loop == nullptr) return nullptr;

@@ -5,12 +5,14 @@
 #include <iterator>
 #include <string>
 #include <utility>
+#include <span>
 
 #include "client-lib/src/call_guarded.h"
 #include "client-lib/src/deadline.h"
 #include "client-lib/src/filter_convert.h"
 #include "client-lib/src/loop_runner.h"
 #include "client-lib/src/make_error.h"
+#include "client-lib/src/gap_merge.h"
 
 namespace belfry::client {
 namespace {
@@ -58,6 +60,7 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
       is_mirror_(calls.on_values != nullptr),
       on_values_(std::move(calls.on_values)),
       on_caught_up_(std::move(calls.on_caught_up)),
+      on_complete_(std::move(calls.on_complete)),
       handler_(std::move(handler)),
       options_(std::move(options)),
       strands_(replay_ ? ReplayQueuePolicy(overflow_) : overflow_,
@@ -258,7 +261,7 @@ bool LocalSubscription::WaitUntilComplete(std::chrono::milliseconds timeout) {
   while (!complete_ && (stage_ == Stage::kWaiting || stage_ == Stage::kConfirmed)) {
     if (changed_.wait_until(lock, until) == std::cv_status::timeout) break;
   }
-  return complete_;
+  return complete_ && stage_ == Stage::kConfirmed;
 }
 
 // A handler that stands still must not gather one for each session.
@@ -354,20 +357,82 @@ void LocalSubscription::Refuse(Error error) {
   StrandSet::Posts posts;
   {
     MutexLock lock(mutex_);
-    if (stage_ == Stage::kRefused || stage_ == Stage::kEnded) return;
+    if (stage_ != Stage::kWaiting && stage_ != Stage::kConfirmed) return;
     BecomeRefused(std::move(error), &posts);
   }
   PostDrains(posts);
 }
 
 void LocalSubscription::Silence() {
-  BecomeEnded();
   EndCall on_end;
   {
     MutexLock lock(mutex_);
     on_end = std::exchange(on_end_, nullptr);
+    if (stage_ == Stage::kFinishing) {
+      // A drain is posted or running, and goes on from here.
+      silent_.store(true, std::memory_order_relaxed);
+      std::vector<QueuedEvent> left;
+      strands_.Clear(&left);
+      CountQueued();
+      return NoteMissed(left);
+    }
   }
+  BecomeEnded();
   DropHandlersIfEnded();
+}
+
+bool LocalSubscription::BeginFinish() {
+  {
+    MutexLock lock(mutex_);
+    // The messages of a log stay there for the next reader.
+    if (stage_ == Stage::kConfirmed && (!replay_ || had_live()) && !strands_.idle()) {
+      stage_ = Stage::kFinishing;
+    }
+    if (stage_ == Stage::kFinishing) return true;
+  }
+  Silence();
+  return false;
+}
+
+bool LocalSubscription::AwaitFinish(Instant until) {
+  if (CallbackRunner::IsHandling(this)) return true;
+  MutexLock lock(mutex_);
+  while (stage_ == Stage::kFinishing) {
+    if (changed_.wait_until(lock, until) == std::cv_status::timeout) break;
+  }
+  return stage_ != Stage::kFinishing;
+}
+
+bool LocalSubscription::has_unfinished() const {
+  MutexLock lock(mutex_);
+  return has_missed_ || strands_.messages() > 0;
+}
+
+void LocalSubscription::NoteMissed(const std::vector<QueuedEvent>& events) {
+  const auto add = [this](const Gap& gap) BELFRY_REQUIRES(mutex_) {
+    has_missed_ = true;
+    if (missed_ != nullptr) return MergeGap(*missed_, gap);
+    missed_ = std::make_unique<Gap>(gap);
+    counts_->gaps.fetch_add(1, std::memory_order_relaxed);
+  };
+  for (const QueuedEvent& event : events) {
+    if (event.kind == QueuedEvent::Kind::kGap) add(*event.gap);
+    if (event.kind != QueuedEvent::Kind::kMessage) continue;
+    for (const Record& record : std::span(event.record.get(), event.count)) {
+      if (replay_ && record.position) continue;
+      add(GapOfOne(GapCause::kLocalOverflow, record.view.topic));
+      ++dropped_;
+      counts_->dropped.fetch_add(1, std::memory_order_relaxed);
+    }
+  }
+}
+
+void LocalSubscription::TellMissed(MutexLock& lock) {
+  if (missed_ == nullptr || strands_.running() > 1 || !options_.on_gap) return;
+  const std::unique_ptr<Gap> gap = std::move(missed_);
+  lock.unlock();
+  CallGuarded([&] { options_.on_gap(*gap); }, on_threw_);
+  lock.lock();
 }
 
 bool LocalSubscription::confirmed() const {
@@ -485,7 +550,7 @@ void LocalSubscription::PostDrains(const StrandSet::Posts& posts) {
 }
 
 void LocalSubscription::Drain(size_t strand) {
-  const CallbackRunner::Handling handling(*runner_);
+  const CallbackRunner::Handling handling(*runner_, this);
   std::vector<QueuedEvent> events;
   {
     MutexLock lock(mutex_);
@@ -502,8 +567,11 @@ void LocalSubscription::Drain(size_t strand) {
   bool ended = false;
   {
     MutexLock lock(mutex_);
-    ended = stage_ == Stage::kEnded;
-    if (ended && !unfinished.empty()) {
+    if (stage_ == Stage::kFinishing && silent_.load(std::memory_order_relaxed)) {
+      NoteMissed(std::exchange(unfinished, {}));
+      TellMissed(lock);
+    }
+    if (stage_ == Stage::kEnded && !unfinished.empty()) {
       lock.unlock();
       for (const QueuedEvent& event : std::exchange(unfinished, {})) Decline(event);
       lock.lock();
@@ -511,6 +579,8 @@ void LocalSubscription::Drain(size_t strand) {
     for (const QueuedEvent& event : events) NoteHandled(event);
     strands_.End(strand, &posts, was_slow, std::move(unfinished));
     CountQueued();
+    if (stage_ == Stage::kFinishing && strands_.idle()) stage_ = Stage::kEnded;
+    ended = stage_ == Stage::kEnded;
     room = flow_ == Flow::kPaused && stage_ == Stage::kConfirmed && strands_.HalfFree();
     if (room) flow_ = Flow::kFlowing;
     if (ended || replay_) changed_.notify_all();
@@ -613,9 +683,11 @@ void LocalSubscription::Handle(QueuedEvent& event) {
     case QueuedEvent::Kind::kCaughtUp:
       if (on_caught_up_) on_caught_up_();
       return;
+    case QueuedEvent::Kind::kComplete:
+      if (on_complete_) on_complete_();
+      return;
     case QueuedEvent::Kind::kMessage:
     case QueuedEvent::Kind::kCheckpoint:
-    case QueuedEvent::Kind::kComplete:
     case QueuedEvent::Kind::kBarrier:
     case QueuedEvent::Kind::kReplaced:
       return;
@@ -627,12 +699,14 @@ void LocalSubscription::DropHandlersIfEnded() {
   SubscribeOptions options;
   ValuesCall on_values;
   std::function<void()> on_caught_up;
+  std::function<void()> on_complete;
   MutexLock lock(mutex_);
   if (stage_ != Stage::kEnded || strands_.running() > 0) return;
   handler = std::exchange(handler_, nullptr);
   options = std::exchange(options_, SubscribeOptions());
   on_values = std::exchange(on_values_, nullptr);
   on_caught_up = std::exchange(on_caught_up_, nullptr);
+  on_complete = std::exchange(on_complete_, nullptr);
 }
 
 }  // namespace belfry::client

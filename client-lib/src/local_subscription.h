@@ -82,6 +82,8 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
     // Of a server: gets the messages that the handler has not had when the subscription ends.
     MessageHandler decline{};
     std::function<void()> on_caught_up{};
+    // Of a Mirror: the handler has had the values of all topics.
+    std::function<void()> on_complete{};
     // Of a live subscription: runs on the thread that confirms it, not on the executor.
     std::function<void()> on_confirmed_in_place{};
   };
@@ -135,8 +137,16 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   // Its start and keys, for the SubscribeBatch.
   v1::Subscribe NextSubscribe() const;
   void Refuse(Error error);
-  // The client is closed: falls silent, without waiting for a handler that runs.
+  // The client is closed: falls silent, without waiting for a handler that runs. After BeginFinish,
+  // a last Gap stands for the live messages that the handler has not had.
   void Silence();
+  // The client drains: takes no more messages, and ends when the handler has had those that wait.
+  // False: it has ended already, because no live message waits.
+  bool BeginFinish();
+  // False: `until` came first. Does not wait inside the subscription's own handler.
+  bool AwaitFinish(Instant until);
+  // Whether the handler has missed messages since BeginFinish, or some still wait.
+  bool has_unfinished() const;
 
   // From the application's side.
   bool confirmed() const;
@@ -159,7 +169,7 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   bool AwaitEnd(Instant until);
 
  private:
-  enum class Stage { kWaiting, kConfirmed, kRefused, kEnded };
+  enum class Stage { kWaiting, kConfirmed, kFinishing, kRefused, kEnded };
   enum class Flow { kFlowing, kGivingUp, kPaused };
   using KeySet = std::set<std::string, std::less<>>;
   // What ends a drain before the end of its batch.
@@ -187,6 +197,10 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   void BecomeRefused(Error error, StrandSet::Posts* posts) BELFRY_REQUIRES(mutex_);
   void BecomeEnded() BELFRY_EXCLUDES(mutex_);
   void Decline(const QueuedEvent& event);
+  // Adds the live messages and gaps among them to the last Gap.
+  void NoteMissed(const std::vector<QueuedEvent>& events) BELFRY_REQUIRES(mutex_);
+  // If this is the last drain that runs. Releases the lock meanwhile.
+  void TellMissed(MutexLock& lock) BELFRY_REQUIRES(mutex_);
   // A mirror that has lost its session before it was complete begins again, because a resume may
   // leave out the topics of a silent shard.
   bool BeginsSnapshot() const BELFRY_REQUIRES(mutex_);
@@ -208,6 +222,7 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   const bool is_mirror_;
   ValuesCall on_values_;
   std::function<void()> on_caught_up_;
+  std::function<void()> on_complete_;
   // Only called by running drains, until there can be none.
   MessageHandler handler_;
   SubscribeOptions options_;
@@ -227,6 +242,9 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   Stage stage_ BELFRY_GUARDED_BY(mutex_) = Stage::kWaiting;
   Error error_ BELFRY_GUARDED_BY(mutex_);
   uint64_t dropped_ BELFRY_GUARDED_BY(mutex_) = 0;
+  // What Silence has taken from a subscription that was finishing, until on_gap gets it.
+  std::unique_ptr<Gap> missed_ BELFRY_GUARDED_BY(mutex_);
+  bool has_missed_ BELFRY_GUARDED_BY(mutex_) = false;
   // Its part of DeliveryCounts::queued.
   size_t counted_ BELFRY_GUARDED_BY(mutex_) = 0;
   EndCall on_end_ BELFRY_GUARDED_BY(mutex_);

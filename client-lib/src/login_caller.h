@@ -37,9 +37,7 @@ class LoginCaller {
   // `then` runs on the executor, too, unless `has_left` says by its turn that nobody waits.
   void Ask(std::function<void(LoginAnswer)> then, std::function<bool()> has_left = nullptr);
 
-  // Whether this thread is answering, so that waiting for answers would wait for itself.
-  bool Inside() const { return runner_->Inside(); }
-  void WaitUntilIdle() { runner_->WaitUntilIdle(); }
+  CallbackRunner& runner() { return *runner_; }
 
  private:
   struct Asked;

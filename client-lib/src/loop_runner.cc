@@ -43,10 +43,8 @@ void LoopRunner::Submit(Task task) {
   {
     const MutexLock lock(tasks_mutex_);
     tasks_.push_back(std::move(task));
-    // The system may have had no thread to spare: then each task tries again.
-    const bool tries_again = place_ == Place::kOwnThread && !has_own_thread_;
-    if (place_ != Place::kNobody && !tries_again) return;
-    after_turn = !tries_again && turn == loop_ && !slow();
+    if (place_ != Place::kNobody) return;
+    after_turn = turn == loop_ && !slow();
     place_ = after_turn ? Place::kAfterTurn : Place::kOwnThread;
     // Under the lock, so that it is never idle while it has a task.
     Retain();
@@ -79,7 +77,6 @@ Instant LoopRunner::WorkOff(Place from, Instant now) {
   const Instant began = now;
   MutexLock lock(tasks_mutex_);
   const bool on_loop = from == Place::kAfterTurn;
-  has_own_thread_ = has_own_thread_ || !on_loop;
   if (place_ != from) return now;
   if (on_loop) place_ = Place::kLoopThread;
   while (!tasks_.empty()) {

@@ -50,7 +50,6 @@ class LoopRunner final : public CallbackRunner, public LoopThreads::Job {
   Mutex tasks_mutex_;
   RingQueue<Task, 2> tasks_ BELFRY_GUARDED_BY(tasks_mutex_);
   Place place_ BELFRY_GUARDED_BY(tasks_mutex_) = Place::kNobody;
-  bool has_own_thread_ BELFRY_GUARDED_BY(tasks_mutex_) = false;
   // A moving average.
   Duration task_time_ BELFRY_GUARDED_BY(tasks_mutex_){0};
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 #include <vector>
+#include <system_error>
 
 #include "client-lib/src/call_guarded.h"
 #include "client-lib/src/deadline.h"
@@ -14,6 +15,12 @@ namespace {
 
 // After Stop, how often the thread checks whether the last handlers have returned.
 constexpr Duration kLastHandlersPoll = std::chrono::milliseconds(5);
+
+Error NameInUse() {
+  return MakeError(
+      ErrorCode::kInvalidOption,
+      "name: already used by another subscription of this client; end that subscription first");
+}
 
 template <class Call>
 Error CallStore(const Call& call) {
@@ -39,11 +46,7 @@ Error PositionSaver::Load(const std::string& name, std::optional<Positions>* pos
     MutexLock lock(mutex_);
     const auto found = named_.find(name);
     if (found != named_.end()) before = found->second;
-    if (before != nullptr && !before->removed) {
-      return MakeError(
-          ErrorCode::kInvalidOption,
-          "name: already used by another subscription of this client; end that subscription first");
-    }
+    if (before != nullptr && !before->removed) return NameInUse();
   }
   if (before != nullptr && !SaveOne(name, *before)) {
     return MakeError(ErrorCode::kPositionStore,
@@ -56,18 +59,25 @@ Error PositionSaver::Load(const std::string& name, std::optional<Positions>* pos
   return CallStore([&] { return store_->Load(name, positions); });
 }
 
-bool PositionSaver::Add(const std::string& name, const std::shared_ptr<LocalSubscription>& local) {
+Error PositionSaver::Add(const std::string& name, const std::shared_ptr<LocalSubscription>& local) {
   MutexLock lock(mutex_);
+  if (named_.contains(name)) return NameInUse();
+  try {
+    if (!started_) {
+      timer_.Start([self = weak_from_this()]() -> std::optional<Instant> {
+        const auto alive = self.lock();
+        return alive == nullptr ? std::nullopt : alive->Step();
+      });
+    }
+  } catch (const std::system_error& failure) {
+    return MakeError(ErrorCode::kPositionStore,
+                     "cannot start the thread that saves positions: " + failure.code().message());
+  }
+  started_ = true;
   auto named = std::make_shared<Named>();
   named->local = local;
-  if (!named_.emplace(name, std::move(named)).second) return false;
-  if (!std::exchange(started_, true)) {
-    timer_.Start([self = weak_from_this()]() -> std::optional<Instant> {
-      const auto alive = self.lock();
-      return alive == nullptr ? std::nullopt : alive->Step();
-    });
-  }
-  return true;
+  named_.emplace(name, std::move(named));
+  return {};
 }
 
 void PositionSaver::Remove(const std::shared_ptr<LocalSubscription>& local) {

@@ -34,8 +34,9 @@ class PositionSaver : public std::enable_shared_from_this<PositionSaver> {
   // What is kept under that name. Errors: the store's, and INVALID_OPTION if a subscription has the
   // name.
   Error Load(const std::string& name, std::optional<Positions>* positions);
-  // The name is the subscription's until Remove. False: another has it.
-  bool Add(const std::string& name, const std::shared_ptr<LocalSubscription>& local);
+  // The name is the subscription's until Remove. Fails if another has it, or if the system has no
+  // thread to spare.
+  Error Add(const std::string& name, const std::shared_ptr<LocalSubscription>& local);
   void Remove(const std::shared_ptr<LocalSubscription>& local);
 
   // Asks the thread to save all now. Returns the number of the request.

@@ -511,6 +511,7 @@ void PublishQueue::Settle(Pending& pending, AddOutcome outcome,
       break;
     case PublishOutcome::Kind::kFailed:
       ++counts_.failed;
+      if (std::holds_alternative<std::monostate>(pending.done)) unheard_failure_ = outcome.error;
       break;
     case PublishOutcome::Kind::kUnknown:
       ++counts_.unknown;

@@ -125,6 +125,8 @@ class PublishQueue {
   bool idle_in_flight() const { return in_flight_.empty(); }
   size_t bytes() const { return bytes_; }
   const PublishCounts& counts() const { return counts_; }
+  // Why the latest publish has failed that nobody waits for; the caller resets it.
+  std::optional<Error>& unheard_failure() { return unheard_failure_; }
   // Not later than the first deadline; max() if there is none.
   Instant next_deadline() const { return std::min(next_deadline_, next_retry_); }
   // The number of the last publish added, and whether all up to a number are settled.
@@ -237,6 +239,7 @@ class PublishQueue {
   size_t bytes_ = 0;
   Instant next_deadline_ = Instant::max();
   PublishCounts counts_;
+  std::optional<Error> unheard_failure_;
 
   std::map<std::string, HeldTopic, std::less<>> held_;
   size_t held_bytes_ = 0;

@@ -13,10 +13,21 @@ namespace belfry::client {
 
 void Requests::Ask(std::string_view topic, std::string_view payload, const RequestOptions& options,
                    Done done) {
-  Request asked{std::string(topic), std::string(payload), options, std::move(done)};
-  asked.ends = DeadlineAfter(std::chrono::steady_clock::now(), options.timeout);
-  Run([this, asked = std::move(asked)]() mutable {
+  Begin({std::string(topic), std::string(payload), options, std::move(done)}, nullptr);
+}
+
+CancelFunction Requests::AskCancellably(std::string_view topic, std::string_view payload,
+                                        const RequestOptions& options, Done done) {
+  const auto id = std::make_shared<std::string>();
+  Begin({std::string(topic), std::string(payload), options, std::move(done)}, id);
+  return Queued([this, id] { Finish(*id, MakeError(ErrorCode::kCancelled)); });
+}
+
+void Requests::Begin(Request asked, std::shared_ptr<std::string> chosen_id) {
+  asked.ends = DeadlineAfter(std::chrono::steady_clock::now(), asked.options.timeout);
+  Run([this, asked = std::move(asked), chosen_id = std::move(chosen_id)]() mutable {
     const std::string id = NewId();
+    if (chosen_id != nullptr) *chosen_id = id;
     Request& request = open_.emplace(id, std::move(asked)).first->second;
     if (const Status valid = ValidateTopic(request.topic, kTopicBytesMax); !valid.ok()) {
       return Finish(id, MakeError(ErrorCode::kBadTopic, MessageOf(valid)));

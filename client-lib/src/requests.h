@@ -11,11 +11,13 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 
+#include "belfry/fetch.h"
 #include "belfry/publish.h"
 #include "belfry/request.h"
 #include "client-lib/src/alarms.h"
@@ -31,6 +33,9 @@ class Requests final : public LibraryPart {
   explicit Requests(ClientCore& core) : LibraryPart(core, ClientTopic::Kind::kMailbox) {}
   void Ask(std::string_view topic, std::string_view payload, const RequestOptions& options,
            Done done);
+  // The same; the function ends the request with kCancelled.
+  CancelFunction AskCancellably(std::string_view topic, std::string_view payload,
+                                const RequestOptions& options, Done done);
 
  private:
   struct Request {
@@ -46,6 +51,8 @@ class Requests final : public LibraryPart {
     size_t failed = 0;
   };
 
+  // The queue sets `chosen_id`, unless that is null.
+  void Begin(Request asked, std::shared_ptr<std::string> chosen_id);
   void OnOpen() override;
   void OnOwnMessage(const Message& reply) override;
   void OnFailed(const Error& error) override;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "common/mutex.h"
+#include "common/no_cancellation.h"
 #include "common/ring_queue.h"
 
 namespace belfry::client {
@@ -27,6 +28,7 @@ class SerialQueue {
     return !std::exchange(working_, true);
   }
   void WorkOff() {
+    const NoCancellation no_cancellation;
     while (const std::function<void()> task = Take()) task();
   }
 

@@ -165,6 +165,12 @@ void StrandSet::Clear(std::vector<QueuedEvent>* left) {
   barriers_.clear();
 }
 
+bool StrandSet::idle() const {
+  return running_ == 0 && barriers_.empty() && std::ranges::all_of(strands_, [](const Strand& strand) {
+           return strand.queue.empty() && strand.unfinished.empty();
+         });
+}
+
 bool StrandSet::HalfFree() const {
   return std::all_of(strands_.begin(), strands_.end(),
                      [](const Strand& strand) { return strand.queue.HalfFree(); });

@@ -52,6 +52,8 @@ class StrandSet {
 
   // Drains that are between Begin and End.
   size_t running() const { return running_; }
+  // No drain runs, and nothing waits for one.
+  bool idle() const;
   size_t messages() const;
   // Every strand.
   bool HalfFree() const;

@@ -5,6 +5,7 @@
 
 #include "client-lib/src/local_subscription.h"
 #include "client-lib/src/make_error.h"
+#include "common/no_cancellation.h"
 
 namespace belfry {
 
@@ -54,6 +55,7 @@ Error Subscription::SetKeys(std::vector<std::string> keys) {
 }
 
 void Subscription::Unsubscribe() {
+  const NoCancellation no_cancellation;
   if (local_ != nullptr && !local_->forked()) local_->End();
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "client-lib/src/current_options.h"
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/positions_json.h"
 
@@ -24,6 +25,8 @@ ClientOptions OptionsForStore(const ClientOptions& given) {
   options.connect_timeout = given.connect_timeout;
   options.reconnect_backoff_min = given.reconnect_backoff_min;
   options.reconnect_backoff_max = given.reconnect_backoff_max;
+  // Load and Save return the errors.
+  options.on_notice = [](const Error&) {};
   // The store may be destroyed on a shared loop, which then waits for this client.
   options.event_loop = EventLoop::kOwn;
   return options;
@@ -41,7 +44,8 @@ Error StoreError(std::string_view topic, std::string_view name, const Error& cau
 
 TopicPositionStore::TopicPositionStore(std::string topic, const ClientOptions& options, Login login)
     : topic_(std::move(topic)),
-      client_(Client::Create(OptionsForStore(options), std::move(login), &bad_options_)) {}
+      client_(Client::Create(OptionsForStore(*client::CurrentOptions(options)), std::move(login),
+                             &bad_options_)) {}
 
 Error TopicPositionStore::Load(const std::string& name, std::optional<Positions>* positions) {
   if (client_ == nullptr) return StoreError(topic_, name, bad_options_);

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "belfry/fetch.h"
 #include "belfry/publish.h"
 #include "belfry/values.h"
 #include "common/message_id.h"
@@ -35,6 +36,11 @@ inline PublishOptions ChangeOf(std::string_view key, const PutOptions& put,
     options.headers.emplace_back("belfry-ttl", std::to_string(put.ttl.count()) + "ms");
   }
   return options;
+}
+
+// The fetch that reads the value of one key.
+inline FetchOptions ValueOf(std::string_view key, std::chrono::milliseconds patience) {
+  return {.start = Start::State(), .patience = patience, .keys = {std::string(key)}};
 }
 
 // Every outcome that a PublishQueue tells is an AddOutcome.

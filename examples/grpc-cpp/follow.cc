@@ -52,7 +52,8 @@ class Progress {
       positions_[run.topic()].set_offset(run.base_offset() + run.count());
     }
     if (event.has_attached()) positions_[event.attached().topic()] = event.attached().next();
-    if (event.has_subscribed()) {
+    // A refusal has no position.
+    if (event.has_subscribed() && !event.subscribed().has_error()) {
       subscribed_ = event.subscribed();
       // Live topics cannot be resumed, so the next call begins with a gap.
       if (subscribed_.live_too() || start_.empty()) request_.set_reconnected(true);

@@ -43,7 +43,8 @@ def follow(address: str, wildcard: str, start: str = "") -> Iterator[Any]:
                 elif event.HasField("attached"):
                     positions[event.attached.topic] = event.attached.next
                 else:
-                    if event.HasField("subscribed"):
+                    # A refusal has no position.
+                    if event.HasField("subscribed") and not event.subscribed.HasField("error"):
                         as_of = event.subscribed.as_of
                         if event.subscribed.live_too or not start:
                             request.reconnected = True  # the next time

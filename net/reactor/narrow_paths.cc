@@ -7,7 +7,8 @@
 namespace belfry::reactor {
 
 NarrowPaths& NarrowPaths::OfProcess() {
-  static NarrowPaths paths;
+  // Never destroyed: a client in a global variable uses it while the process exits.
+  static NarrowPaths& paths = *new NarrowPaths;
   return paths;
 }
 

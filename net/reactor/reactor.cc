@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/no_cancellation.h"
 #include "net/reactor/context.h"
 
 namespace belfry::reactor {
@@ -199,7 +200,10 @@ void Reactor::Call(const std::function<void()>& function) {
 void Reactor::Wake() {
   if (work_pending_.exchange(true)) return;
   // A borrower runs on another thread while the loop is asleep, and looks at the flag itself.
-  if (asleep_.load() && !InThread()) eventfd_write(wake_, 1);
+  if (!asleep_.load() || InThread()) return;
+  // Nobody else would wake the loop, now that the flag is set.
+  const NoCancellation no_cancellation;
+  eventfd_write(wake_, 1);
 }
 
 // The loan holds `turn_` from one function to the other, which the analysis cannot follow.

@@ -53,7 +53,7 @@ class ScriptedCall final : public FetchCall {
 class ScriptedFetcher final : public client::Fetcher {
  public:
   explicit ScriptedFetcher(ByteSource& source) : source_(source) {}
-  std::shared_ptr<FetchCall> Create(const std::string&, const v1::FetchRequest&, Connection,
+  std::shared_ptr<FetchCall> Create(const std::string&, const v1::FetchRequest&, Connection, Reader,
                                     Error* error) override {
     if (source_.Below(8) > 0) return std::make_shared<ScriptedCall>(source_);
     *error = Error{Error::kConnectionLost, "refused", true, 0};
@@ -75,7 +75,7 @@ std::string RunScriptedFetch(ByteSource& source, uint64_t* visited) {
     if (const auto at = message.position()) next = Position{at->epoch, at->offset + 1};
     return ++visits < visits_max;
   };
-  const FetchResult result = reader.Fetch("a", {}, {}, {visit, nullptr}, "");
+  const FetchResult result = reader.Fetch("a", {}, {visit, nullptr}, "");
   *visited += visits;
   if (result.messages != visits) return "a fetch that counts wrong";
   if (visits > visits_max) return "a fetch that does not stop";

@@ -2,6 +2,7 @@
 """What each example that follows a wildcard with a stock gRPC library must do."""
 import signal
 import subprocess
+import time
 
 from processes import BIN, PATIENCE, Stage, eventually
 
@@ -26,8 +27,8 @@ class FollowCases:
 
     def follow(self, name, *words):
         with open(self.stage.folder / name, "ab") as out:
-            self.stage.run(*self.follow_command, f"127.0.0.1:{self.port}", *words, stdout=out, stderr=subprocess.STDOUT,
-                           env=self.environment)
+            return self.stage.run(*self.follow_command, f"127.0.0.1:{self.port}", *words, stdout=out,
+                                  stderr=subprocess.STDOUT, env=self.environment)
 
     def lines(self, name):
         """Without those that say that it tries again: how many there are depends on the time it takes."""
@@ -85,3 +86,22 @@ class FollowCases:
         self.await_lines("orders", "(VERDICT_NEW)", "orders.eu: 1", *resumed)
         self.publish("orders.eu", "2")
         self.await_lines("orders", "(VERDICT_NEW)", "orders.eu: 1", *resumed, "orders.eu: 2")
+
+    def test_a_refusal_keeps_the_position(self):
+        self.start_broker()
+        reader = self.follow("orders", "orders.>", "now")
+        self.await_lines("orders", "(VERDICT_NEW)")
+        self.assertEqual(self.stage.end(self.broker), 0)
+        # After so many crashes, the broker leaves its store offline.
+        runtime = self.stage.folder / "run"
+        runtime.mkdir()
+        (runtime / "crashes").write_text("".join(f"abort {int(time.time()) - 9 + i:020d}\n" for i in range(5)))
+        self.start_broker(f"node.runtime_dir={runtime}")
+        eventually("a refusal", lambda: "STORE_OFFLINE" in (self.stage.folder / "orders").read_text())
+        reader.send_signal(signal.SIGSTOP)
+        self.addCleanup(reader.send_signal, signal.SIGCONT)
+        self.stage.end(self.broker)
+        self.start_broker()
+        self.publish("orders.eu", "1")
+        reader.send_signal(signal.SIGCONT)
+        eventually("the message", lambda: "orders.eu: 1" in self.lines("orders"))

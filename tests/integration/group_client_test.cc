@@ -13,10 +13,17 @@
 #include <stdexcept>
 
 #include "belfry/belfry.h"
-#include "client-lib/src/released_work_options.h"
+#include "client-lib/src/released_options.h"
 #include "tests/support/belfryd_process.h"
 
 namespace belfry::test {
+
+// Client::Work as a program of 0.3 or 0.4 calls it.
+Worker
+ReleasedWork(Client* client, std::string_view group, std::string_view filter, MessageHandler handler, released::FirstWorkOptions options) asm(
+    "_ZN6belfry6Client4WorkESt17basic_string_viewIcSt11char_traitsIcEES4_St8functionIFvRKNS_7Me"
+    "ssageEEENS_11WorkOptionsE");
+
 namespace {
 
 using std::chrono::milliseconds;
@@ -197,14 +204,24 @@ TEST_F(Groups, TheManualsWordsNameTheSameOptions) {
 }
 
 TEST_F(Groups, AProgramThatWasBuiltWithSmallerOptionsKeepsWorking) {
-  EXPECT_EQ(sizeof(client::ReleasedWorkOptions), 320U);
+  EXPECT_EQ(sizeof(released::FirstWorkOptions), 320U);
   const auto fail = [&](const Message& message) {
     handled_.Add(message);
     if (message.payload() == "bad") throw std::runtime_error("no such card");
   };
-  const Worker worker =
-      client::ReleasedWork(client_.get(), "g", "orders.>", fail,
-                           {.tries = 2, .backoff = milliseconds(1), .order_by_key = true});
+  const Worker worker = ReleasedWork(client_.get(), "g", "orders.>", fail,
+                                     {.deadline = {},
+                                      .tries = 2,
+                                      .backoff = milliseconds(1),
+                                      .dead_letter = {},
+                                      .order_by_key = true,
+                                      .expire_after = {},
+                                      .start = belfry::Start::Earliest(),
+                                      .parallel = 1,
+                                      .prefetch = {},
+                                      .on_gap = {},
+                                      .on_confirmed = {},
+                                      .on_refused = {}});
   Publish("bad", "orders.eu", "ann");
   Publish("good", "orders.eu", "ann");
   EXPECT_THAT(handled_.Await(3), ElementsAre("bad/1", "bad/2", "good/1"));

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""examples/python/follow.py, as it is, keeps what it says: over restarts of the broker, in front of one that stands
-still, and where messages are gone. The Go program of docs/connect/grpc.md works as printed. What other generators
-make of the protocol keeps its names."""
+"""examples/python/follow.py and examples/go keep what they say: over restarts of the broker, in front of one that
+stands still, and where messages are gone. The Go program of docs/connect/grpc.md works as printed. What other
+generators make of the protocol keeps its names."""
 import os
 import re
 import subprocess
@@ -64,31 +64,44 @@ func snippets(broker belfry.BrokerClient, request *belfry.PublishRequest, token 
 """
 
 
+def protoc(*words, path=""):
+    subprocess.run(["protoc", "-I", ROOT / "proto", *words, "belfry/v1/broker.proto", "belfry/v1/admin.proto"],
+                   check=True, env={**os.environ, "PATH": f"{path}:{os.environ['PATH']}"})
+
+
+def build_go(folder, **sources):
+    """Into folder/app."""
+    app = folder / "src/example.com/app"
+    app.mkdir(parents=True)
+    for name, text in {**sources, "codec": GO_CODEC}.items():
+        (app / f"{name}.go").write_text(text)
+    environment = {**os.environ, "GO111MODULE": "off", "GOPATH": f"/usr/share/gocode:{folder}"}
+
+    def build(name, what):
+        subprocess.run(["go", "build", "-o", folder / name, what], check=True, env=environment)
+    build("protoc-gen-go", "google.golang.org/protobuf/cmd/protoc-gen-go")
+    build("protoc-gen-go-grpc", "google.golang.org/grpc/cmd/protoc-gen-go-grpc")
+    protoc(f"--go_out={app}", f"--go-grpc_out={app}", path=folder)
+    build("app", "example.com/app")
+
+
+class FollowInGo(FollowCases, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(Stage()).folder
+        build_go(folder, main=(ROOT / "examples/go/follow.go").read_text())
+        cls.follow_command = [folder / "app"]
+
+
 class Generators(unittest.TestCase):
     def setUp(self):
         self.stage = Stage()
         self.addCleanup(self.stage.__exit__)
 
-    def protoc(self, *words, path=""):
-        subprocess.run(["protoc", "-I", ROOT / "proto", *words, "belfry/v1/broker.proto", "belfry/v1/admin.proto"],
-                       check=True, env={**os.environ, "PATH": f"{path}:{os.environ['PATH']}"})
-
     def test_the_go_program_of_the_manual(self):
         page = (ROOT / "docs/connect/grpc.md").read_text()
         program, *snippets = re.findall(r"```go\n(.*?)```", page, re.DOTALL)
-        app = self.stage.folder / "src/example.com/app"
-        app.mkdir(parents=True)
-        (app / "main.go").write_text(program)
-        (app / "snippets.go").write_text(GO_SNIPPETS % "".join(snippets))
-        (app / "codec.go").write_text(GO_CODEC)
-        environment = {**os.environ, "GO111MODULE": "off", "GOPATH": f"/usr/share/gocode:{self.stage.folder}"}
-
-        def build(name, what):
-            subprocess.run(["go", "build", "-o", self.stage.folder / name, what], check=True, env=environment)
-        build("protoc-gen-go", "google.golang.org/protobuf/cmd/protoc-gen-go")
-        build("protoc-gen-go-grpc", "google.golang.org/grpc/cmd/protoc-gen-go-grpc")
-        self.protoc(f"--go_out={app}", f"--go-grpc_out={app}", path=self.stage.folder)
-        build("app", "example.com/app")
+        build_go(self.stage.folder, main=program, snippets=GO_SNIPPETS % "".join(snippets))
         port = self.stage.start_broker()[1]
         said = subprocess.run([self.stage.folder / "app", f"127.0.0.1:{port}"], check=True, stdout=subprocess.PIPE,
                               timeout=PATIENCE).stdout.decode()
@@ -104,7 +117,7 @@ class Generators(unittest.TestCase):
                 ("python", "belfry/v1/broker_pb2.py", "belfry/v1/broker.proto")):
             folder = self.stage.folder / generator
             folder.mkdir()
-            self.protoc(f"--{generator}_out={folder}")
+            protoc(f"--{generator}_out={folder}")
             self.assertIn(name, (folder / file).read_text(), generator)
 
 

@@ -118,6 +118,8 @@ def symbols(public):
 def text_of(element):
     """Without the blanks that versions of Doxygen put elsewhere."""
     text = " ".join("".join(element.itertext()).split()) if element is not None else ""
+    # Aliases of the same types.
+    text = re.sub(r"(?<=[<& ])(Publish|Add)Result\b", r"\1Outcome", text)
     return re.sub(r"\s*([<>(),*&])\s*", r"\1", text).replace(",", ", ")
 
 
@@ -150,7 +152,7 @@ def headers(folder):
                 taken = [text_of(each.find("type")) + (" = ..." if each.find("defval") is not None else "")
                          for each in member.findall("param")]
                 name += f"({', '.join(taken)}){' const' if member.get('const') == 'yes' else ''}"
-            names[name] = text_of(member.find("type")) or kind
+            names[name] = re.sub("^PublishResult$", "PublishOutcome", text_of(member.find("type"))) or kind
             for value in member.findall("enumvalue"):
                 scoped = member.get("strong") == "yes"
                 names[f"{name if scoped else scope}::{text_of(value.find('name'))}"] = (

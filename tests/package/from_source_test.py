@@ -5,6 +5,7 @@
 usage: from_source_test.py
 """
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -15,11 +16,16 @@ QUICK = "-DCMAKE_CXX_FLAGS_RELEASE=-O0"  # that it builds is the question
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(app CXX)
+include_directories(src)
+add_compile_options(-fno-exceptions -Werror=shadow)
+add_compile_definitions(Status=int)
+string(APPEND CMAKE_CXX_FLAGS " -fno-rtti -Werror=conversion")
 include(FetchContent)
 FetchContent_Declare(belfry GIT_REPOSITORY "@ROOT@" GIT_TAG HEAD)
 FetchContent_MakeAvailable(belfry)
 add_executable(app main.cc)
 target_link_libraries(app PRIVATE belfry::client)
+install(TARGETS app)
 """
 PROGRAM = """#include <belfry/belfry.h>
 #include <cstdio>
@@ -42,12 +48,17 @@ class FromSource(unittest.TestCase):
     def test_as_a_part_of_another_project(self):
         (self.folder / "CMakeLists.txt").write_text(PROJECT.replace("@ROOT@", str(ROOT)))
         (self.folder / "main.cc").write_text(PROGRAM)
+        (self.folder / "src/common").mkdir(parents=True)
+        (self.folder / "src/common/clock.h").write_text("#error a header of the application\n")
         build = self.folder / "build"
         run("cmake", "-G", "Ninja", "-S", self.folder, "-B", build, QUICK)
         run("cmake", "--build", build)
         self.assertRegex(run(build / "app"), r"^\d+\.\d+\.\d+$")
         objects = {path.name for path in build.rglob("*.o")}
         self.assertLess(len(objects), 30, objects)
+        run("cmake", "--install", build, "--prefix", self.folder / "installed")
+        shutil.rmtree(build)
+        self.assertRegex(run(self.folder / "installed/bin/app"), r"^\d+\.\d+\.\d+$")
 
     def test_alone(self):
         source, prefix = self.folder / "belfry", self.folder / "prefix"

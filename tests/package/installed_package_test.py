@@ -10,10 +10,13 @@ first one, to the build or to the sources shows.
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+
+import compiler_cache
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(sys.argv.pop(1) if len(sys.argv) > 1 else ROOT / "build/release").resolve()
@@ -127,7 +130,94 @@ class InstalledPackage(InstalledCase):
                          {name for name in others if re.fullmatch(r"belfry-targets-\w+\.cmake", name)})
 
 
-class BesideAsio(InstalledCase):
+class ProgramCase(InstalledCase):
+    """Programs in outside/, and a broker with key-value topics."""
+
+    def setUp(self):
+        self.stage = self.enterContext(Stage())
+
+    def broker(self, *sets):
+        config = self.stage.keep_topics("rooms.>", keys=100)
+        return f"localhost:{self.stage.start_broker(*sets, config=config)[1]}"
+
+    def build(self, name, *options, compiler="g++"):
+        program = self.stage.folder / name
+        self.ok(*compiler_cache.launcher(self.folder), compiler, "-std=c++20", "-Wall", "-Wextra", "-Werror", *options,
+                *self.pkg_config("--cflags"), "-c", "-MD", OUTSIDE / f"{name}.cc", "-o", f"{program}.o",
+                cwd=self.folder)
+        return f"{program}.o"
+
+    def link(self, built, *more, compiler="g++"):
+        program = built.removesuffix(".o")
+        self.ok(compiler, built, *more, *self.pkg_config("--libs"), f"-Wl,-rpath,{self.library_folder}", "-o", program)
+        return program
+
+
+class UnusualHosts(ProgramCase):
+    def test_what_an_application_does_to_the_process(self):
+        built = self.build("unusual_host", "-fno-rtti")
+        program, address = self.link(built, "-lssl"), self.broker()
+        self.ok(program, address, "own-executor")
+        self.ok(program, address.replace("localhost", "127.0.0.1"), "few-threads")
+        self.assertRegex(self.ok("readelf", "-d", self.library_folder / "libbelfry_client.so"), "NODELETE")
+
+        with self.subTest("the same protobuf, linked statically"):
+            needed = "-Wl,-u,_ZNK6google8protobuf11MessageLite17SerializeAsStringB5cxx11Ev"
+            self.ok(self.link(built, "-lssl", needed, "-l:libprotobuf.a"), address, "plain")
+        with self.subTest("another protobuf"):
+            other = self.stage.folder / "other.cc"
+            other.write_text("namespace google::protobuf {\n"
+                             "struct MessageLite { bool ParseFromArray(const void*, int); };\n"
+                             "bool MessageLite::ParseFromArray(const void*, int) { __builtin_trap(); }\n}\n")
+            done = run(self.link(built, "-lssl", other), address, "plain")
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("build the library against your protobuf", done.stderr)
+
+    def test_a_global_client_uses_tls_while_the_process_exits(self):
+        cert, key = self.stage.folder / "cert.pem", self.stage.folder / "key.pem"
+        self.ok("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj",
+                "/CN=localhost", "-addext", "subjectAltName=DNS:localhost", "-keyout", key, "-out", cert)
+        address = self.broker(f"security.tls.cert={cert}", f"security.tls.key={key}")
+        self.ok(self.link(self.build("unusual_host", "-fno-rtti"), "-lssl"), address, "global", cert)
+
+    def test_flags_that_cannot_work_are_refused_with_the_reason(self):
+        for flag, reason in (("-D_GLIBCXX_DEBUG", "_GLIBCXX_ASSERTIONS"), ("-D_GLIBCXX_USE_CXX11_ABI=0", "libstdc++"),
+                             ("-fpack-struct", "-fpack-struct")):
+            done = run("g++", "-std=c++20", "-fsyntax-only", flag, "-x", "c++", self.prefix / "include/belfry/export.h")
+            self.assertNotEqual(done.returncode, 0, flag)
+            self.assertIn(reason, done.stderr)
+
+    def test_find_package_warns_of_another_protobuf(self):
+        own = self.ok("pkg-config", "--modversion", "protobuf").strip()
+        for version, warns in (own, False), ("99.1.0", True):
+            project = self.stage.folder / version
+            project.mkdir()
+            (project / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(app CXX)\n"
+                                                    f"find_package(belfry REQUIRED)\nset(Protobuf_VERSION {version})\n")
+            done = run("cmake", "-S", project, "-B", project / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}")
+            self.assertEqual((done.returncode, "protobuf" in done.stderr), (0, warns), done.stderr)
+
+    def test_a_program_with_fewer_options_works_and_one_with_more_is_refused(self):
+        address = self.broker()
+        headers = self.stage.folder / "include"
+        shutil.copytree(self.prefix / "include", headers)
+        for header in headers.glob("belfry/*.h"):
+            header.write_text(re.sub(r"(  OptionsLayout<\w+> layout\{\};\n).*?^\};", r"\1};", header.read_text(),
+                                     flags=re.DOTALL | re.MULTILINE))
+        self.assertEqual(self.ok(self.link(self.build("older_options", f"-I{headers}")), address), "1 key value\n")
+        layout = headers / "belfry/options_layout.h"
+        layout.write_text(re.sub(r"kOptionsRevision = \d+", "kOptionsRevision = 999", layout.read_text()))
+        newer = self.link(self.build("older_options", f"-I{headers}"))
+        self.assertIn("upgrade the library", run(newer, address).stderr)
+
+
+class BesideAsio(ProgramCase):
+    def test_operations_with_completion_tokens(self):
+        address = self.broker()
+        for options in [], ["-DWITH_BOOST"]:
+            with self.subTest(options):
+                self.assertEqual(self.ok(self.link(self.build("asio_operations", *options)), address), "done\n")
+
     def test_an_application_has_its_own_asio(self):
         """Boost's is another version. Without epoll, the classes of standalone Asio have the library's names and other
         members, and -rdynamic would offer them to the library."""

@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import xml.etree.ElementTree as xml
 
 import compiler_cache
 
@@ -37,10 +38,10 @@ def compile_text(compiler, text):
     return done.stderr if done.returncode != 0 else ""
 
 
-def document(folder, *more):
+def document(folder, *more, settings=""):
     """Runs Doxygen as its file says, with the pages in `folder`, and over `more` headers; its complaints."""
     text = (ROOT / "client-lib/Doxyfile").read_text()
-    text += f"\nOUTPUT_DIRECTORY = {folder}\nINPUT += {' '.join(map(str, more))}\n"
+    text += f"\nOUTPUT_DIRECTORY = {folder}\nINPUT += {' '.join(map(str, more))}\n{settings}"
     done = subprocess.run(["doxygen", "-"], input=text, cwd=ROOT, capture_output=True, text=True, check=False,
                           timeout=240)
     return done.stderr + ("" if done.returncode == 0 else f"exit status {done.returncode}")
@@ -74,6 +75,19 @@ class PublicHeaders(unittest.TestCase):
             # Comments in the style of the house are seen.
             page = (pathlib.Path(folder) / "html/classbelfry_1_1Client.html").read_text()
             self.assertIn("Never waits for the network", page)
+
+    def test_each_public_member_has_a_sentence(self):
+        with tempfile.TemporaryDirectory(prefix="belfry-doxygen-") as folder:
+            document(folder, settings="GENERATE_XML = YES\nGENERATE_HTML = NO\n")
+            self.assertIn("Client", (pathlib.Path(folder) / "xml/indexpage.xml").read_text())
+            public = [each for path in pathlib.Path(folder).glob("xml/*belfry*.xml")
+                      for each in xml.parse(path).iter() if each.tag in ("compounddef", "memberdef", "enumvalue")
+                      and each.get("prot") == "public" and "=delete" not in each.findtext("argsstring", "")
+                      and each.get("kind") != "friend" and not each.findtext("name", "").startswith("@")]
+        self.assertGreater(len(public), 400)
+        self.assertEqual([each.findtext("name") or each.findtext("compoundname") for each in public
+                          if each.find("briefdescription/para") is None
+                          and each.find("detaileddescription/para") is None], [])
 
     def test_doxygen_complains_of_a_name_that_is_not_there(self):
         with tempfile.TemporaryDirectory(prefix="belfry-doxygen-") as folder:

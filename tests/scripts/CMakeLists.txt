@@ -110,7 +110,7 @@ belfry_python_client_tests(abandoned arguments asyncio_rules blocking channel_la
 belfry_python_tests(TIER extended
   belfry_sub_losses chat_history cluster_logs cluster_nodes copies_in_sight cut_off_node expiry_in_moves forgetting
   forgetting_readers founding group_events incomplete_lists moving_topics operating recover redis_upstream
-  replica_count replicated_topics restored_state restored_topics run_tour settings_majority web_resume)
+  replica_count replicated_topics restored_state restored_topics room_server run_tour settings_majority web_resume)
 # It moves hundreds of megabytes, which takes a busy machine minutes.
 belfry_script_timeout(900 belfry_sub_losses cluster_nodes)
 # The slowest start first, so that others run beside them.
@@ -162,6 +162,8 @@ if(BELFRY_INSTALL)
   belfry_python_tests(TIER extended belfry_pages)
   belfry_script_test(installed_beside_asio TIER extended
     /usr/bin/python3 tests/package/installed_package_test.py "${CMAKE_BINARY_DIR}" BesideAsio)
+  belfry_script_test(installed_in_unusual_hosts TIER extended
+    /usr/bin/python3 tests/package/installed_package_test.py "${CMAKE_BINARY_DIR}" UnusualHosts)
   foreach(test grpc_stubs public_headers debian_packages)
     belfry_script_test(${test} TIER extended /usr/bin/python3 tests/package/${test}_test.py "${CMAKE_BINARY_DIR}")
   endforeach()
@@ -223,6 +225,13 @@ foreach(release RANGE 1 5)
     /usr/bin/python3 tests/integration/rolling_upgrade_test.py -k "*_${release}")
 endforeach()
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
+if(BELFRY_INSTALL)
+  belfry_script_test(released_programs TIER source
+    /usr/bin/python3 tests/package/released_programs_test.py "${CMAKE_BINARY_DIR}")
+  belfry_script_test(newest_neighbours TIER newest
+    /usr/bin/python3 tests/package/newest_neighbours_test.py "${CMAKE_BINARY_DIR}")
+  belfry_script_timeout(1800 released_programs newest_neighbours)
+endif()
 belfry_script_test(npm_from_git TIER source /usr/bin/python3 tests/package/npm_from_git_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)
 

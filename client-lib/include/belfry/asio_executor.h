@@ -7,8 +7,8 @@
 //
 // Any Asio executor will do, standalone or Boost's: an io_context's, a thread_pool's, a strand's
 // (include Asio yourself; this header brings none). A waiting client is no work to Asio, so keep
-// the context running with a work guard, and run it until the client is destroyed. Destroy the
-// client elsewhere than on a thread that runs the context, or in one of its own callbacks.
+// the context running with a work guard. The context must outlive the client. For operations with
+// completion tokens, see asio.h.
 //
 // Threads: Thread-safe, as Asio's executors are.
 #pragma once
@@ -21,9 +21,11 @@
 
 namespace belfry {
 
+// An Executor that posts to an Asio executor.
 template <class AsioExecutor>
 class AsioExecutorAdapter final : public Executor {
  public:
+  // Keeps a copy of the executor.
   explicit AsioExecutorAdapter(AsioExecutor executor) : executor_(std::move(executor)) {}
 
   // asio::post or boost::asio::post, found by the executor's own namespace.
@@ -33,6 +35,7 @@ class AsioExecutorAdapter final : public Executor {
   AsioExecutor executor_;
 };
 
+// Makes a value for ClientOptions::executor.
 template <class AsioExecutor>
 std::shared_ptr<Executor> MakeAsioExecutor(AsioExecutor executor) {
   return std::make_shared<AsioExecutorAdapter<AsioExecutor>>(std::move(executor));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The whole client library in one include; client.h is where to start reading. Beside it there is
-// asio_executor.h, for those who use Asio.
+// The whole client library in one include; client.h is where to start reading. Beside it there are
+// asio.h, for those who use Asio, and direct_calls.h, for adapters to other event loops.
 //
 // Threads: each header says it for what is in it.
 #pragma once

@@ -3,11 +3,7 @@
 // A client of a Belfry cluster: one connection, kept up by itself, that carries every publish and
 // every subscription of an application. Create one for a process and share it.
 //
-// Lifecycle: Create starts connecting and returns at once; Close (or Drain, or the destructor) ends
-// it. The destructor waits for callbacks that are running or due, unless it runs inside a callback
-// of this client, or of another on the same executor: they may then still come after it. In a task
-// of an executor of your own that is no callback of a client, do not destroy one: it would wait for
-// the thread it runs on.
+// Lifecycle: Create starts connecting and returns at once; Drain, Close or the destructor ends it.
 // Threads: Thread-safe. Callbacks run on ClientOptions::executor (but see Publish), never under a
 // lock of the library, and may call anything here; functions that wait must not be called from an
 // inline executor's callbacks. Errors: values; no exception is thrown across this interface. What
@@ -45,67 +41,87 @@
 
 namespace belfry {
 
+class DirectCalls;
+
 namespace client {
 class ClientCore;
 class HistoryReader;
 }  // namespace client
 
-// Totals since Create, but for the "now" ones.
+// Counters of a client: totals since Client::Create, unless they say "now".
 struct ClientStats {
+  // Connections on which the broker has welcomed the client.
   uint64_t connects = 0;
+  // Frames that the session has received.
   uint64_t frames_received = 0;
+  // The bytes of these frames.
   uint64_t bytes_received = 0;
+  // Frames that the session has sent.
   uint64_t frames_sent = 0;
+  // The bytes of these frames.
   uint64_t bytes_sent = 0;
+  // Messages that the session has received.
   uint64_t messages_received = 0;
   // Messages handed to subscriptions' queues: one received message may go to many.
   uint64_t messages_delivered = 0;
-  // Dropped by full queues of this process.
+  // Messages dropped by full queues of this process, or by Client::Drain.
   uint64_t messages_dropped = 0;
   // Replaced by a newer one of their key while they waited for their handler (kConflate).
   uint64_t messages_replaced = 0;
+  // Gaps handed to subscriptions' queues.
   uint64_t gaps = 0;
   // Exceptions of handlers and callbacks. on_notice gets each, but for its own, and for some
   // if it lags a thousand behind.
   uint64_t handlers_threw = 0;
+  // Publishes, including those that were refused at once.
   uint64_t published = 0;
+  // Publishes that have succeeded.
   uint64_t outcomes_ok = 0;
+  // Publishes that have failed, also those without a callback.
   uint64_t outcomes_failed = 0;
+  // Publishes that may or may not have been published.
   uint64_t outcomes_unknown = 0;
-  // Now.
+  // Now: the bytes of publishes without a result.
   uint64_t publish_in_flight_bytes = 0;
-  // Now: Subscription objects, and the broker's subscriptions behind them.
+  // Now: Subscription objects.
   uint64_t subscriptions = 0;
+  // Now: the broker's subscriptions behind them.
   uint64_t broker_subscriptions = 0;
 };
 
+// One connection to a cluster, which carries all publishes and subscriptions of a process.
 class BELFRY_API Client {
  public:
   // Never waits for the network. Null if the options are wrong, and *error then names the field; or
-  // if the process has no file descriptors left.
+  // if the library cannot work in this process, and *error says why.
   static std::unique_ptr<Client> Create(ClientOptions options, Error* error = nullptr);
   // The same for a broker that has users. An empty Login: as without. While the broker refuses it,
   // it is tried again every few seconds (reconnect_backoff_max).
   static std::unique_ptr<Client> Create(ClientOptions options, Login login, Error* error = nullptr);
+  // Closes the client, after at most 2 s in which a connected client sends the publishes that it
+  // has accepted. Then it waits for callbacks that are running, and for those that are due while
+  // their executor makes progress (executor.h). Inside a callback of this client, or of another on
+  // the same executor, it waits for none: they may still come after it.
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
   // The handler runs for each message that matches, one at a time and in order, unless
-  // SubscribeOptions::parallel says otherwise. Subscriptions with
-  // the same filter and overflow policy share one subscription at the broker. While not connected
-  // it is remembered and made later.
+  // SubscribeOptions::concurrency says otherwise. Subscriptions with the same filter and overflow
+  // policy share one subscription at the broker. While not connected it is remembered and made
+  // later.
   [[nodiscard]] Subscription Subscribe(TopicFilter filter, MessageHandler handler,
                                        SubscribeOptions options = {});
   // Only messages with one of these keys ("": without a key), of a topic with replay. Without a
   // start it begins now.
   [[nodiscard]] Subscription SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
                                              MessageHandler handler, SubscribeOptions options = {});
-  // The same two with a start. `on_caught_up` is called once, when the handler has had all messages
+  // Subscribe with a start. `on_caught_up` is called once, when the handler has had all messages
   // that were stored when the subscription began.
   [[nodiscard]] Subscription Subscribe(TopicFilter filter, MessageHandler handler,
                                        SubscribeOptions options,
                                        std::function<void()> on_caught_up);
+  // The same for SubscribeToKeys.
   [[nodiscard]] Subscription SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
                                              MessageHandler handler, SubscribeOptions options,
                                              std::function<void()> on_caught_up);
@@ -121,34 +137,37 @@ class BELFRY_API Client {
 
   // Publishes; messages of one thread are sent in the order of the calls. While not connected they
   // wait, until their deadline, within publish_in_flight_bytes_max.
-  std::future<PublishOutcome> Publish(std::string_view topic, std::string_view payload,
+  std::future<PublishResult> Publish(std::string_view topic, std::string_view payload,
                                       const PublishOptions& options = {});
   // The same as Publish(...).get(), but faster: if the connection is idle, this thread reads the
   // result itself.
-  PublishOutcome PublishAndWait(std::string_view topic, std::string_view payload,
+  PublishResult PublishAndWait(std::string_view topic, std::string_view payload,
                                 const PublishOptions& options = {});
   // The callback runs on the executor, but before Publish returns and on the calling thread if the
   // message is refused at once (a bad topic, too large, no room, closed): do not call Publish from
-  // there over and over, nor hold a lock that the callback takes. Null: nobody wants to know.
+  // there over and over, nor hold a lock that the callback takes. Null: failures are counted in
+  // stats(), and ClientOptions::on_notice gets each kind at most once a minute.
   void Publish(std::string_view topic, std::string_view payload, const PublishOptions& options,
                PublishCallback done);
 
   // Changes of the value of a key, in topics that have values (the setting `keys`). They are
   // published as kStored: after a break they are sent again, and count once.
-  std::future<PublishOutcome> Put(std::string_view topic, std::string_view key,
+  std::future<PublishResult> Put(std::string_view topic, std::string_view key,
                                   std::string_view payload, const PutOptions& options = {});
-  // Callbacks run as those of Publish.
+  // The same with a callback, which runs as that of Publish.
   void Put(std::string_view topic, std::string_view key, std::string_view payload,
            const PutOptions& options, PublishCallback done);
   // The same as to put an empty payload.
-  std::future<PublishOutcome> Remove(std::string_view topic, std::string_view key,
+  std::future<PublishResult> Remove(std::string_view topic, std::string_view key,
                                      const PutOptions& options = {});
+  // The same with a callback, which runs as that of Publish.
   void Remove(std::string_view topic, std::string_view key, const PutOptions& options,
               PublishCallback done);
   // Adds to a value that is a whole number, or to 0 if there is none. The value, and the payload
   // that subscribers get, is then the sum.
-  std::future<AddOutcome> Add(std::string_view topic, std::string_view key, int64_t number,
+  std::future<AddResult> Add(std::string_view topic, std::string_view key, int64_t number,
                               const PutOptions& options = {});
+  // The same with a callback, which runs as that of Publish.
   void Add(std::string_view topic, std::string_view key, int64_t number, const PutOptions& options,
            AddCallback done);
   // The value of a key. None: it has no value, or *error says what is wrong. Waits for the network,
@@ -156,13 +175,29 @@ class BELFRY_API Client {
   std::optional<Message> Get(std::string_view topic, std::string_view key, Error* error = nullptr,
                              std::chrono::milliseconds patience = std::chrono::seconds(10));
 
+  // Get without blocking. The future does not depend on the executor.
+  std::future<GetResult> GetAsync(std::string_view topic, std::string_view key,
+                                  std::chrono::milliseconds patience = std::chrono::seconds(10));
+  // Get without blocking. The callback runs on the executor.
+  CancelFunction GetAsync(std::string_view topic, std::string_view key, GetCallback done,
+                          std::chrono::milliseconds patience = std::chrono::seconds(10));
+
   // Follows all values of one topic, or of those that match: see mirror.h.
   [[nodiscard]] belfry::Mirror Mirror(TopicFilter filter, ChangeHandler on_change = nullptr);
+  // The same, with callbacks for its beginning and its end.
+  [[nodiscard]] belfry::Mirror Mirror(TopicFilter filter, ChangeHandler on_change,
+                                      const MirrorOptions& options);
 
   // How many keys of the topic have a value, or how many members it has; the broker reads none of
   // them. None: *error says what is wrong. Waits for the network, as Fetch.
   std::optional<uint64_t> Count(std::string_view topic, Error* error = nullptr,
                                 std::chrono::milliseconds patience = std::chrono::seconds(10));
+  // Count without blocking. The future does not depend on the executor.
+  std::future<CountResult> CountAsync(
+      std::string_view topic, std::chrono::milliseconds patience = std::chrono::seconds(10));
+  // Count without blocking. The callback runs on the executor.
+  CancelFunction CountAsync(std::string_view topic, CountCallback done,
+                            std::chrono::milliseconds patience = std::chrono::seconds(10));
 
   // Members and leases: see hold.h. Empty data is stored as {}.
   [[nodiscard]] Hold Join(std::string_view topic, std::string_view member,
@@ -173,6 +208,9 @@ class BELFRY_API Client {
                              HoldOptions options = {});
   // A Mirror of the members, whose handler runs for the first in and the last out.
   [[nodiscard]] belfry::Mirror Presence(TopicFilter filter, PresenceHandler on_event);
+  // The same, with callbacks for its beginning and its end.
+  [[nodiscard]] belfry::Mirror Presence(TopicFilter filter, PresenceHandler on_event,
+                                        const MirrorOptions& options);
 
   // See request.h. The future does not depend on the executor, so a handler may wait for it, unless
   // handlers run inline.
@@ -199,6 +237,7 @@ class BELFRY_API Client {
   // of its own to the node that the client is connected to, or any other. Close ends it. Not for an
   // inline executor's callbacks.
   FetchResult Fetch(std::string_view topic, const FetchOptions& options, const FetchVisitor& visit);
+  // The same, and reports requested messages that the log no longer has.
   FetchResult Fetch(std::string_view topic, const FetchOptions& options, const FetchVisitor& visit,
                     const FetchGapVisitor& on_gap);
   // Only messages with one of these keys. Their offsets do not show what is missing; gaps do.
@@ -210,28 +249,41 @@ class BELFRY_API Client {
   FetchResult FetchBefore(std::string_view topic, const Position& before, uint32_t count,
                           const FetchVisitor& visit, const std::vector<std::string>& keys = {},
                           std::chrono::milliseconds patience = std::chrono::seconds(10));
+  // Fetch without blocking. The result holds all messages, so limit them by the options. The future
+  // does not depend on the executor.
+  std::future<History> FetchAsync(std::string_view topic, const FetchOptions& options = {});
+  // The same with a callback, which runs on the executor.
+  CancelFunction FetchAsync(std::string_view topic, const FetchOptions& options,
+                            HistoryCallback done);
 
+  // The state of the connection.
   State state() const;
-  // False: the time is over, or the client was closed.
+  // Waits for a session. False: the time is over, or the client was closed.
   bool WaitUntilConnected(std::chrono::milliseconds timeout);
 
-  // Waits until every publish so far has its outcome. Callbacks that tell of the last ones may
-  // still be about to run.
+  // Waits until every publish so far has its result. True does not mean that they have succeeded:
+  // stats() counts the failed ones. The callbacks of the last ones may still be about to run.
   bool Flush(std::chrono::milliseconds timeout);
-  // Takes no more publishes (they fail), waits for the outcomes of the others, says goodbye and
-  // closes. False: the time was over first; what was open then ended as in Close.
-  // Before that, it ends workers and subscriptions, waits for their running handlers and saves the
-  // positions; it also returns false if that fails. Then members leave and leases are released;
-  // after Close they end by leave_after.
+  // Shuts down in order. It ends workers and subscriptions, lets handlers take the live messages
+  // that were received (for half of the time; a Gap reports the rest), and saves the positions.
+  // Then it calls on_lost of each lease, releases the leases, lets members leave, waits for the
+  // results of publishes, and closes. False: a step failed or ran out of time. A lease whose
+  // on_lost has not returned by then expires after leave_after. Call it on a thread that the
+  // executor does not need.
   bool Drain(std::chrono::milliseconds timeout);
+  // The same, with a choice of what happens to members.
   bool Drain(std::chrono::milliseconds timeout, HandOver hand_over);
   // Ends everything now: publishes that were written and not answered end UNKNOWN, those never
-  // written FAILED; subscriptions fall silent. Safe inside callbacks; again: nothing.
+  // written FAILED; subscriptions fall silent; members and leases expire after leave_after. Safe
+  // inside callbacks; again: nothing.
   void Close();
 
+  // The counters as they are now.
   ClientStats stats() const;
 
  private:
+  friend class DirectCalls;
+
   Client(std::shared_ptr<client::ClientCore> core, std::shared_ptr<client::HistoryReader> history);
 
   std::shared_ptr<client::ClientCore> core_;

@@ -3,14 +3,12 @@
 // Where handlers and callbacks run. The library posts a task when a queue becomes non-empty; a task
 // drains a bounded batch and posts itself again if there is more, so neighbours get their turn.
 //
-// An executor must run every task it takes, each once, in any order and on any thread; it must keep
-// doing so until the clients that use it are destroyed (a task it destroys unrun is understood as
-// dropped).
+// An executor runs each task at most once, in any order and on any thread. A task that it destroys
+// unrun counts as dropped.
 //
-// A client's destructor waits for its tasks. Inside a task that a client posted to the same
-// executor it does not, but it cannot know of the application's own tasks: on an executor whose
-// threads may all be taken by such tasks (one thread is the usual case), do not destroy a client in
-// one, as its tasks would never get their turn.
+// A client's destructor waits for the client's tasks while they make progress. If none has run for
+// a second, as on an executor that has stopped or whose only thread is in the destructor, it
+// discards the others: the executor may still run them, but they do nothing.
 //
 // Threads: Post is called from any thread and must be Thread-safe.
 #pragma once
@@ -22,9 +20,12 @@
 
 namespace belfry {
 
+// Derive from it to run handlers on threads of the application.
 class BELFRY_API Executor {
  public:
+  // Runs when the last client that uses the executor is gone, or later.
   virtual ~Executor();
+  // Runs the task, now or later.
   virtual void Post(std::function<void()> task) = 0;
 };
 

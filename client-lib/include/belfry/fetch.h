@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reading a replay topic's history without a subscription: what Client::Fetch takes and returns.
+// Reading a replay topic's history without a subscription: what Client::Fetch and
+// Client::FetchAsync take and return.
 //
 // Threads: Immutable values.
 #pragma once
@@ -9,24 +10,35 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "belfry/error.h"
 #include "belfry/message.h"
+#include "belfry/options_layout.h"
 #include "belfry/position.h"
 #include "belfry/start.h"
 
 namespace belfry {
 
-struct FetchOptions {
+// Which messages a fetch reads.
+struct BELFRY_OPTIONS FetchOptions {
   // Anything but Resume. Now gives nothing.
   Start start = Start::Earliest();
   // Exclusive; 0: up to where the log ends when the broker is asked.
   uint64_t to_offset = 0;
-  // 0: no bound.
+  // The most messages to read; 0: no limit.
   uint32_t max_messages = 0;
+  // The most bytes to read; 0: no limit.
   uint64_t max_bytes = 0;
   // The longest wait for what comes next, the connection included.
   std::chrono::milliseconds patience = std::chrono::seconds(10);
+  // For the library; leave it as it is.
+  OptionsLayout<FetchOptions> layout{};
+  // Only messages with one of these keys; empty: all messages.
+  std::vector<std::string> keys{};
+  // Only messages before this position. With Start::LastMatching, this pages backwards.
+  std::optional<Position> before{};
 };
 
 // Called for each message in order; false ends the fetch.
@@ -36,17 +48,43 @@ using FetchVisitor = std::function<bool(const Message&)>;
 // number may be unknown.
 using FetchGapVisitor = std::function<void(const Gap&)>;
 
+// How a fetch ended.
 struct FetchResult {
   // Set if it ended before its end; what was visited before is good, and `next` is where to go on.
-  Error error;
+  Error error{};
   // False: the topic has no log (yet).
   bool found = true;
+  // How many messages were visited.
   uint64_t messages = 0;
   // Where it goes on: after the last message that was visited, and after those behind it that
   // retention has removed.
-  std::optional<Position> next;
+  std::optional<Position> next{};
 
+  // True if there is no error.
   bool ok() const { return error.ok(); }
 };
+
+// What Client::FetchAsync has read.
+struct History {
+  // Set if the fetch ended early; `messages` is still good, and `next` is where to go on.
+  Error error{};
+  // False: the topic has no log (yet).
+  bool found = true;
+  // Oldest first.
+  std::vector<Message> messages{};
+  // Requested messages that the log no longer has.
+  std::vector<Gap> gaps{};
+  // As FetchResult::next.
+  std::optional<Position> next{};
+
+  // True if there is no error.
+  bool ok() const { return error.ok(); }
+};
+
+// Gets the result of Client::FetchAsync.
+using HistoryCallback = std::function<void(const History&)>;
+
+// Ends an operation with kCancelled, unless it has ended already. Thread-safe.
+using CancelFunction = std::function<void()>;
 
 }  // namespace belfry

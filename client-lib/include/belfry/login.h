@@ -20,8 +20,11 @@ namespace belfry {
 
 // A user and a password, or a token.
 struct Credentials {
+  // The name of the user.
   std::string user = {};
+  // The user's password.
   std::string password = {};
+  // A token, instead of user and password.
   std::string token = {};
   // There are none now: why. ClientOptions::on_state gets it, and the Login is called again later.
   Error error = {};
@@ -36,7 +39,7 @@ struct Credentials {
 // destructor waits for it. What it throws is an error like any other.
 using Login = std::function<Credentials()>;
 
-// Always the same.
+// A login that always gives this user and password.
 BELFRY_API Login PasswordLogin(std::string user, std::string password);
 
 // The token in the first line of a file, which is read each time: replace it before the token ends.

@@ -9,6 +9,7 @@
 
 namespace belfry {
 
+// What a full queue loses.
 enum class OverflowPolicy {
   // The oldest messages that wait are lost, and a Gap stands in their place.
   kDropOldest,
@@ -22,5 +23,20 @@ enum class OverflowPolicy {
   // session: the client connects again, and the others go on behind a Gap.
   kDisconnect,
 };
+
+// A stable name for logs and JSON, such as "drop_oldest".
+constexpr const char* ToString(OverflowPolicy policy) {
+  switch (policy) {
+    case OverflowPolicy::kDropOldest:
+      return "drop_oldest";
+    case OverflowPolicy::kDropNewest:
+      return "drop_newest";
+    case OverflowPolicy::kConflate:
+      return "conflate";
+    case OverflowPolicy::kDisconnect:
+      return "disconnect";
+  }
+  return "unknown";
+}
 
 }  // namespace belfry

@@ -20,11 +20,14 @@
 
 namespace belfry {
 
+// Derive from it to keep positions where you choose.
 class BELFRY_API PositionStore {
  public:
+  // Runs after the last Save.
   virtual ~PositionStore();
   // Leaves *positions empty if nothing was saved under that name.
   virtual Error Load(const std::string& name, std::optional<Positions>* positions) = 0;
+  // Replaces what is saved under that name.
   virtual Error Save(const std::string& name, const Positions& positions) = 0;
 };
 
@@ -33,9 +36,12 @@ class BELFRY_API PositionStore {
 // version, is an error, never a new start. For one process at a time.
 class BELFRY_API FilePositionStore final : public PositionStore {
  public:
+  // Does not touch the directory yet.
   explicit FilePositionStore(std::string directory);
 
+  // Reads the file of that name.
   Error Load(const std::string& name, std::optional<Positions>* positions) override;
+  // Replaces the file of that name.
   Error Save(const std::string& name, const Positions& positions) override;
 
  private:

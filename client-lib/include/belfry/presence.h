@@ -11,6 +11,7 @@
 
 namespace belfry {
 
+// What has happened to a member.
 enum class MemberEvent {
   // The first client has joined with it; or it was there when the watch began.
   kJoined,
@@ -21,6 +22,21 @@ enum class MemberEvent {
   // Its last client had no connection for leave_after.
   kGone,
 };
+
+// A stable name for logs and JSON, such as "joined".
+constexpr const char* ToString(MemberEvent event) {
+  switch (event) {
+    case MemberEvent::kJoined:
+      return "joined";
+    case MemberEvent::kUpdated:
+      return "updated";
+    case MemberEvent::kLeft:
+      return "left";
+    case MemberEvent::kGone:
+      return "gone";
+  }
+  return "unknown";
+}
 
 // The key of the message is the member. After kJoined and kUpdated its payload is the data.
 using PresenceHandler = std::function<void(MemberEvent event, const Message& message)>;

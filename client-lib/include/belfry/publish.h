@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How a message is published, and what became of it. An outcome is always delivered, exactly once,
+// How a message is published, and what became of it. A result is always delivered, exactly once,
 // at the latest when the deadline passes or the client closes; and it never claims more than is
 // known.
 //
@@ -17,10 +17,11 @@
 
 #include "belfry/error.h"
 #include "belfry/message.h"
+#include "belfry/options_layout.h"
 
 namespace belfry {
 
-// What an outcome of OK waits for.
+// What a result of OK waits for.
 enum class AckLevel {
   // Nothing: OK means written to the connection.
   kNone,
@@ -35,19 +36,41 @@ enum class AckLevel {
   kReplicated,
 };
 
-struct PublishOptions {
+// A stable name for logs and JSON, such as "stored".
+constexpr const char* ToString(AckLevel level) {
+  switch (level) {
+    case AckLevel::kNone:
+      return "none";
+    case AckLevel::kAccepted:
+      return "accepted";
+    case AckLevel::kStored:
+      return "stored";
+    case AckLevel::kReplicated:
+      return "replicated";
+  }
+  return "unknown";
+}
+
+// How a message is published.
+struct BELFRY_OPTIONS PublishOptions {
+  // What the result waits for.
   AckLevel ack = AckLevel::kAccepted;
-  std::vector<std::pair<std::string, std::string>> headers;
+  // Names and values that travel with the message.
+  std::vector<std::pair<std::string, std::string>> headers{};
   // For subscriptions that keep the latest message of each (topic, key).
-  std::string key;
+  std::string key{};
   // When it passes: FAILED if the message was certainly never written, UNKNOWN otherwise.
   std::chrono::milliseconds timeout = std::chrono::seconds(10);
   // Ask for PublishOutcome::subscribers and nodes; costs a few bytes of answer for each message.
   // They come with the broker's answer, so `ack` is then at least kAccepted.
   bool want_counts = false;
+  // For the library; leave it as it is.
+  OptionsLayout<PublishOptions> layout{};
 };
 
+// The result of a publish. Call it PublishResult; this is the name that compiled programs link to.
 struct PublishOutcome {
+  // Whether the message was published.
   enum class Kind {
     // At least `achieved` is true.
     kOk,
@@ -57,30 +80,51 @@ struct PublishOutcome {
     kUnknown,
   };
 
+  // Whether the message was published.
   Kind kind = Kind::kUnknown;
+  // The level that the message has reached.
   AckLevel achieved = AckLevel::kNone;
   // Replay topics. With kConditionFailed: of the value that is there, if there is one.
-  std::optional<Position> position;
+  std::optional<Position> position{};
   // With want_counts: subscriptions that matched (exact on the broker's node, last known on
-  // others), and nodes that have one.
+  // others).
   uint32_t subscribers = 0;
+  // With want_counts: nodes that have such a subscription.
   uint32_t nodes = 0;
   // Set unless OK.
-  Error error;
+  Error error{};
 
+  // True if the kind is kOk.
   bool ok() const { return kind == Kind::kOk; }
 };
 
+// The result of a publish.
 using PublishResult = PublishOutcome;
-using PublishCallback = std::function<void(const PublishOutcome&)>;
+// Gets the result of a publish.
+using PublishCallback = std::function<void(const PublishResult&)>;
 
-// Of Client::Add.
+// A stable name for logs and JSON, such as "failed".
+constexpr const char* ToString(PublishResult::Kind kind) {
+  switch (kind) {
+    case PublishResult::Kind::kOk:
+      return "ok";
+    case PublishResult::Kind::kFailed:
+      return "failed";
+    case PublishResult::Kind::kUnknown:
+      return "unknown";
+  }
+  return "unknown";
+}
+
+// The result of Client::Add. Call it AddResult; this is the name that compiled programs link to.
 struct AddOutcome : PublishOutcome {
   // What the value is now. Set if OK.
-  std::optional<int64_t> sum;
+  std::optional<int64_t> sum{};
 };
 
+// The result of Client::Add.
 using AddResult = AddOutcome;
-using AddCallback = std::function<void(const AddOutcome&)>;
+// Gets the result of Client::Add.
+using AddCallback = std::function<void(const AddResult&)>;
 
 }  // namespace belfry

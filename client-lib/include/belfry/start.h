@@ -16,10 +16,31 @@
 
 namespace belfry {
 
+// A start position.
 class Start {
  public:
-  enum class Kind { kNow, kEarliest, kLast, kOffset, kTime, kResume, kState, kLastMatching };
+  // Which function has made a Start.
+  enum class Kind {
+    // Made by Now.
+    kNow,
+    // Made by Earliest.
+    kEarliest,
+    // Made by Last.
+    kLast,
+    // Made by AtOffset.
+    kOffset,
+    // Made by AtTime or Age.
+    kTime,
+    // Made by Resume.
+    kResume,
+    // Made by State.
+    kState,
+    // Made by LastMatching.
+    kLastMatching,
+  };
+  // A time of day.
   using Time = std::chrono::system_clock::time_point;
+  // A time by a clock that nobody sets.
   using Steady = std::chrono::steady_clock::time_point;
 
   // What is stored from now on.
@@ -78,18 +99,22 @@ class Start {
     return start;
   }
 
+  // Which function has made it.
   Kind kind() const { return static_cast<Kind>(kind_); }
+  // Whether SkipDamaged was applied.
   bool skips_damaged() const { return skip_damaged_; }
+  // Whether it is State, or WithValues was applied.
   bool with_values() const { return with_values_; }
-  // kLast and kOffset.
+  // The count of kLast and kLastMatching, or the offset of kOffset.
   uint64_t number() const { return number_; }
-  // kTime; of an Age by the clock of this machine.
+  // The time of kTime; of an Age by the clock of this machine.
   Time time() const { return time_; }
   // Of an Age: where it begins, by a clock that nobody sets.
   std::optional<Steady> since() const {
     if (kind() != Kind::kTime || number_ == 0) return std::nullopt;
     return Steady(Steady::duration(static_cast<Steady::rep>(number_)));
   }
+  // The positions of kResume.
   const Positions& positions() const { return positions_; }
 
  private:
@@ -105,5 +130,28 @@ class Start {
   Time time_;
   Positions positions_;
 };
+
+// A stable name for logs and JSON, such as "earliest".
+constexpr const char* ToString(Start::Kind kind) {
+  switch (kind) {
+    case Start::Kind::kNow:
+      return "now";
+    case Start::Kind::kEarliest:
+      return "earliest";
+    case Start::Kind::kLast:
+      return "last";
+    case Start::Kind::kOffset:
+      return "offset";
+    case Start::Kind::kTime:
+      return "time";
+    case Start::Kind::kResume:
+      return "resume";
+    case Start::Kind::kState:
+      return "state";
+    case Start::Kind::kLastMatching:
+      return "last_matching";
+  }
+  return "unknown";
+}
 
 }  // namespace belfry

@@ -11,9 +11,11 @@
 
 namespace belfry {
 
+// The state of a client.
 enum class State {
   // No session yet since Create.
   kConnecting,
+  // The client has a session.
   kConnected,
   // The session was lost or the broker asked us to move; trying again, without limit.
   kReconnecting,
@@ -40,16 +42,18 @@ constexpr const char* ToString(State state) {
   return "unknown";
 }
 
+// What ClientOptions::on_state gets.
 struct StateChange {
+  // The new state.
   State state = State::kConnecting;
   // The endpoint concerned, as configured or as the broker named it.
-  std::string endpoint;
+  std::string endpoint{};
   // kConnected: the broker's node.
-  std::string node_id;
+  std::string node_id{};
   // kConnected: the session goes on exactly where it was; otherwise it is a new one.
   bool resumed = false;
   // kReconnecting, and kConnecting after a failed try: why.
-  Error reason;
+  Error reason{};
 };
 
 }  // namespace belfry

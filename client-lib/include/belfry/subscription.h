@@ -23,6 +23,7 @@
 #include "belfry/error.h"
 #include "belfry/export.h"
 #include "belfry/message.h"
+#include "belfry/options_layout.h"
 #include "belfry/overflow_policy.h"
 #include "belfry/start.h"
 #include "belfry/topic_attached.h"
@@ -34,21 +35,23 @@ namespace client {
 class LocalSubscription;
 }  // namespace client
 
+// Gets each message.
 using MessageHandler = std::function<void(const Message&)>;
 
 // All of these run on the client's executor, in order with the messages, one at a time (but see
-// `parallel`).
-struct SubscribeOptions {
+// `concurrency`).
+struct BELFRY_OPTIONS SubscribeOptions {
   // Messages were lost between the one before and the one after.
-  std::function<void(const Gap&)> on_gap;
+  std::function<void(const Gap&)> on_gap{};
   // From here on, what any broker accepts reaches the handler or shows as a Gap. Called once,
   // before the first message. After a reconnect the library subscribes again by itself and a Gap
   // tells of the break.
-  std::function<void()> on_confirmed;
+  std::function<void()> on_confirmed{};
   // The subscription is dead: the broker will not have it, which may come after a reconnect, too;
   // or its handler was too slow for kDisconnect. What the broker refuses for now (Error::retryable:
   // short of memory, its store offline) is tried again, and told to ClientOptions::on_notice.
-  std::function<void(const Error&)> on_refused;
+  // Null: on_notice gets the final error, too.
+  std::function<void(const Error&)> on_refused{};
   // Subscriptions that share a filter and a policy share one subscription at the broker.
   OverflowPolicy overflow = OverflowPolicy::kDropOldest;
   // How many handlers of this subscription may run at once, 1 to 1024: those of one topic still run
@@ -56,13 +59,12 @@ struct SubscribeOptions {
   // Gap without topics alone; a Gap with topics comes in parts, each in order with its topics. The
   // executor must have as many threads for it to help. The queue's bounds are divided by this
   // number.
-  union {
-    int concurrency = 1;
-    // An older spelling.
-    int parallel;
-  };
-  // 0: the client's default.
+  int concurrency = 1;
+  // An older spelling of concurrency, which counts if that is 1.
+  int parallel = 1;
+  // How many messages may wait for the handler; 0: the client's default.
   size_t queue_messages_max = 0;
+  // The same limit in bytes.
   size_t queue_bytes_max = 0;
 
   // With a start it is a replay subscription: each offset of the replay topics that it matches
@@ -72,26 +74,34 @@ struct SubscribeOptions {
   // as in a live subscription, but for what `overflow` means when this process's queue is full:
   // what comes is lost (kDisconnect: it ends). A break is reported as a Gap if live topics may match,
   // or once did.
-  std::optional<Start> start;
+  std::optional<Start> start{};
   // Replay subscriptions: what became of the start; again after each reconnect that was no resume.
-  std::function<void(Verdict)> on_verdict;
+  std::function<void(Verdict)> on_verdict{};
   // Replay subscriptions: a topic was found, before its first message.
-  std::function<void(const TopicAttached&)> on_attached;
+  std::function<void(const TopicAttached&)> on_attached{};
   // Replay subscriptions, with ClientOptions::position_store: how far the handler has come is kept
   // under this name (up to 128 bytes, no control characters), and if something is kept, it is the
   // start instead of `start`. One subscription at a time has a name.
-  std::string name;
+  std::string name{};
+  // For the library; leave it as it is.
+  OptionsLayout<SubscribeOptions> layout{};
 };
 
+// A subscription, which ends with this object.
 class BELFRY_API Subscription {
  public:
   // An empty one, to be assigned to.
   Subscription();
+  // Made by Client::Subscribe.
   explicit Subscription(std::shared_ptr<client::LocalSubscription> local);
+  // Takes over the other subscription.
   Subscription(Subscription&& other) noexcept;
+  // Ends this subscription, and takes over the other.
   Subscription& operator=(Subscription&& other) noexcept;
+  // Calls Unsubscribe.
   ~Subscription();
 
+  // The filter that it was made with.
   const TopicFilter& filter() const;
 
   // True once the broker has confirmed it, for as long as it is neither refused nor ended.

@@ -12,6 +12,7 @@
 
 namespace belfry {
 
+// How a subscription, or one of its topics, has started.
 enum class Verdict {
   // A first start.
   kNew,
@@ -40,12 +41,15 @@ constexpr const char* ToString(Verdict verdict) {
 
 // A replay subscription has found a topic; its messages follow.
 struct TopicAttached {
-  std::string topic;
+  // The name of the topic.
+  std::string topic{};
+  // How reading this topic starts.
   Verdict verdict = Verdict::kNew;
   // The first message that will come.
-  Position next;
-  // What the log keeps when this is said: [floor, head).
+  Position next{};
+  // The oldest offset that the log has now.
   uint64_t floor = 0;
+  // The offset that the next message of the log will get.
   uint64_t head = 0;
 };
 

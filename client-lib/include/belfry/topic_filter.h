@@ -11,7 +11,9 @@
 
 namespace belfry {
 
+// One topic, or a pattern of topics.
 struct TopicFilter {
+  // How the text is matched.
   enum class Kind {
     // The topic itself.
     kLiteral,
@@ -21,18 +23,37 @@ struct TopicFilter {
     kGlob,
   };
 
+  // How the text is matched.
   Kind kind = Kind::kLiteral;
-  std::string text;
+  // The topic or the pattern.
+  std::string text{};
 
+  // Compares all fields.
   friend bool operator==(const TopicFilter&, const TopicFilter&) = default;
 };
 
+// Matches this topic alone.
 inline TopicFilter Literal(std::string topic) {
   return {TopicFilter::Kind::kLiteral, std::move(topic)};
 }
+// Matches by segments, as "rooms.*.events" or "orders.>".
 inline TopicFilter Wildcard(std::string text) {
   return {TopicFilter::Kind::kWildcard, std::move(text)};
 }
+// Matches a Redis pattern, as "chat:*".
 inline TopicFilter Glob(std::string text) { return {TopicFilter::Kind::kGlob, std::move(text)}; }
+
+// A stable name for logs and JSON, such as "wildcard".
+constexpr const char* ToString(TopicFilter::Kind kind) {
+  switch (kind) {
+    case TopicFilter::Kind::kLiteral:
+      return "literal";
+    case TopicFilter::Kind::kWildcard:
+      return "wildcard";
+    case TopicFilter::Kind::kGlob:
+      return "glob";
+  }
+  return "unknown";
+}
 
 }  // namespace belfry

@@ -21,12 +21,15 @@
 
 namespace belfry {
 
+// Keeps positions in a key-value topic.
 class BELFRY_API TopicPositionStore final : public PositionStore {
  public:
   // Of `options`, only the endpoints, TLS and the times for connecting are used.
   TopicPositionStore(std::string topic, const ClientOptions& options, Login login = {});
 
+  // Reads the key of that name.
   Error Load(const std::string& name, std::optional<Positions>* positions) override;
+  // Writes the key of that name.
   Error Save(const std::string& name, const Positions& positions) override;
 
  private:

@@ -26,6 +26,7 @@
 #include "belfry/error.h"
 #include "belfry/export.h"
 #include "belfry/message.h"
+#include "belfry/options_layout.h"
 #include "belfry/start.h"
 
 namespace belfry {
@@ -52,8 +53,9 @@ struct [[gnu::abi_tag("v5")]] GroupSettings {
   std::optional<uint32_t> max_attempts{};
 };
 
-// The tag keeps it apart from the smaller struct of programs that were built with 0.3 or 0.4.
-struct [[gnu::abi_tag("v5")]] WorkOptions {
+// What Client::Work and Client::ServeInGroup take.
+struct BELFRY_OPTIONS WorkOptions {
+  // The settings of the group.
   GroupSettings settings{};
   // Where a new group begins: Earliest, Now, AtTime or Age.
   Start start = Start::Earliest();
@@ -67,25 +69,32 @@ struct [[gnu::abi_tag("v5")]] WorkOptions {
   std::function<void(const Gap&)> on_gap{};
   // The worker has joined. Called once, before the first message.
   std::function<void()> on_confirmed{};
-  // The worker has ended, because the broker refuses it: kBadGroup, kPermissionDenied. Refusals
-  // that may pass go to ClientOptions::on_notice.
+  // The worker has ended, because the broker refuses it: kBadGroup, kPermissionDenied. Null:
+  // ClientOptions::on_notice gets the error, as it gets temporary refusals.
   std::function<void(const Error&)> on_refused{};
   // How many handlers may run at once, 1 to 1024; by default 1. The executor needs as many threads.
   std::optional<uint32_t> concurrency{};
+  // For the library; leave it as it is.
+  OptionsLayout<WorkOptions> layout{};
 };
 
+// A member of a consumer group, which leaves with this object.
 class BELFRY_API Worker {
  public:
   // An empty one, to be assigned to.
   Worker();
   // Made by Client::Work.
   explicit Worker(std::shared_ptr<client::GroupWorker> worker);
+  // Takes over the other worker.
   Worker(Worker&& other) noexcept;
+  // Stops this worker, and takes over the other.
   Worker& operator=(Worker&& other) noexcept;
+  // Calls Stop.
   ~Worker();
 
   // Waits until the worker has joined. False: it has ended (see error()), or the time is over.
   bool WaitUntilConfirmed(std::chrono::milliseconds timeout) const;
+  // Why the worker has ended.
   Error error() const;
   // Waits for the handlers that run, reports their results, and gives the other messages back.
   void Stop();

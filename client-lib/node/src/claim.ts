@@ -121,7 +121,9 @@ export class Claim {
       return this.#resolve(new Member(this));
     }
     this.#leaseEnding = new AbortController();
-    this.#resolve(new Lease(this, number, this.#leaseEnding.signal));
+    const lease = new Lease(this, number, this.#leaseEnding.signal);
+    // A loss that the same read of the connection brings rejects the call instead.
+    queueMicrotask(() => this.#resolve(lease));
   }
   onStored(version: number): void {
     const later = this.#updates.findIndex(update => update.version > version);

@@ -61,6 +61,7 @@ const CODES: Record<number, [name: string, cure: string]> = {
   108: ['NOBODY_THERE', 'start a client that serves the topic, or holds the key'],
   109: ['REQUEST_FAILED', 'check the request handler'],
   110: ['LEASE_LOST', 'stop the work that the lease protects, and acquire it again'],
+  111: ['CANCELLED', 'repeat the operation if it is still needed'],
 };
 const NUMBERS = new Map(Object.entries(CODES).map(([number, [name]]) => [name, Number(number)]));
 

@@ -166,3 +166,14 @@ test('close() aborts the work at once, and releases the lease when positions are
   assert.ok(await other.tryAcquire(topic, 'job'));
   await assert.rejects(client.acquire(topic, 'job'), { code: 'CLIENT_CLOSED' });
 });
+
+test('acquire() gives no lease that was lost in the same tick', async t => {
+  const { Claim } = await import('../dist/claim.js');
+  const { onHeld } = Claim.prototype;
+  t.after(() => (Claim.prototype.onHeld = onHeld));
+  Claim.prototype.onHeld = function (number) {
+    onHeld.call(this, number);
+    this.lose('in the same tick');
+  };
+  await assert.rejects(one.acquire(topic, 'job'), { code: 'LEASE_LOST' });
+});

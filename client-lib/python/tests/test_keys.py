@@ -6,6 +6,7 @@ from datetime import timedelta
 import pytest
 
 import belfry
+from belfry._claim import Claim
 from stage import command, eventually, fails_with
 
 
@@ -115,3 +116,35 @@ async def test_closing_releases_a_lease_after_the_handlers_have_finished(stage, 
     go_on.set()
     await closing
     assert await successor.try_acquire("state.jobs", "j")
+
+
+async def test_closing_releases_a_lease_after_its_block_has_cleaned_up(stage, broker):
+    client, other = await stage.connect(broker), await stage.connect(broker)
+    entered, steps = asyncio.Event(), []
+
+    async def own():
+        with fails_with("CLIENT_CLOSED"):
+            async with client.acquire("state.owners", "room"):
+                try:
+                    entered.set()
+                    await asyncio.Event().wait()
+                finally:
+                    for _ in range(50):  # time for a release
+                        await other.publish("town.square", "saving")
+                    steps.append("saved")
+
+    async def succeed():
+        await other.acquire("state.owners", "room")
+        steps.append("next")
+    owner = asyncio.create_task(own())
+    await entered.wait()
+    await asyncio.gather(succeed(), client.close(timeout=60), owner)
+    assert steps == ["saved", "next"]
+
+
+async def test_acquire_returns_no_lease_that_is_gone(stage, broker, monkeypatch):
+    client = await stage.connect(broker)
+    on_held = Claim.on_held
+    monkeypatch.setattr(Claim, "on_held", lambda claim, number: (on_held(claim, number), claim.lose("at once")))
+    with fails_with("LEASE_LOST"):
+        await client.acquire("state.owners", "room")

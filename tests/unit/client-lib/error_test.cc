@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "belfry/publish.h"
 #include "client-lib/src/make_error.h"
 #include "common/error_code.h"
 
@@ -16,6 +17,13 @@ TEST(Error, IsTrueWhenThereIsOne) {
   EXPECT_TRUE(timeout);
   EXPECT_TRUE(timeout.retryable);
   EXPECT_FALSE(timeout.text.empty());
+}
+
+TEST(Error, CodesCausesAndKindsHaveNames) {
+  EXPECT_STREQ(ToString(Error::kNoKeys), "NO_KEYS");
+  EXPECT_EQ(ToString(Error{.code = 99, .text = "new"}), "UNKNOWN_CODE: new");
+  EXPECT_STREQ(ToString(GapCause::kLocalOverflow), "local_overflow");
+  EXPECT_STREQ(ToString(PublishResult::Kind::kFailed), "failed");
 }
 
 TEST(Error, AStatusTextNamesItsCode) {

@@ -2,14 +2,17 @@
 //
 // The code of docs/connect/cpp.md, compiled and run; and a check that the guide shows nothing else.
 // There is no broker here: what needs one ends as it must without one.
-#include <belfry/asio_executor.h>
+#include <belfry/asio.h>
 #include <belfry/belfry.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <asio/co_spawn.hpp>
+#include <asio/detached.hpp>
 #include <asio/executor_work_guard.hpp>
 #include <asio/io_context.hpp>
 #include <asio/post.hpp>
+#include <asio/use_awaitable.hpp>
 #include <chrono>
 #include <coroutine>
 #include <exception>
@@ -192,6 +195,24 @@ TEST(Guide, PublishFromACoroutine) {
   EXPECT_EQ(client->stats().outcomes_failed, 1'004u);
 }
 
+// clang-format off
+asio::awaitable<void> Visit(belfry::AsioClient broker) {  // belfry::AsioClient(*client, io.get_executor())
+  const belfry::GetResult topic = co_await broker.AsyncGet("rooms.7", "topic", asio::use_awaitable);
+  if (topic.value) std::cout << topic.value->payload() << "\n";
+  const belfry::PublishResult sent = co_await broker.AsyncPublish("rooms.7.events", "hello", asio::use_awaitable);
+  if (!sent.ok()) std::clog << ToString(sent.error) << "\n";
+}
+// clang-format on
+
+TEST(Guide, OperationsInAnAsioCoroutine) {
+  asio::io_context io;
+  const auto client = Unconnected();
+  client->Close();
+  asio::co_spawn(io, Visit(belfry::AsioClient(*client, io.get_executor())), asio::detached);
+  io.run();
+  EXPECT_EQ(client->stats().outcomes_failed, 1u);
+}
+
 TEST(Guide, HandlersOnAnAsioContext) {
   // clang-format off
   asio::io_context io;
@@ -350,7 +371,7 @@ TEST(Guide, ShowsOnlyCodeThatIsCompiledHere) {
       block += line + "\n";
     }
   }
-  EXPECT_EQ(blocks, 19);
+  EXPECT_EQ(blocks, 20);
 }
 
 }  // namespace

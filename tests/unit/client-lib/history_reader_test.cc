@@ -42,7 +42,7 @@ class ScriptedCall final : public FetchCall {
 class ScriptedFetcher final : public Fetcher {
  public:
   std::shared_ptr<FetchCall> Create(const std::string& endpoint, const v1::FetchRequest& request,
-                                    Connection connection, Error*) override {
+                                    Connection connection, Reader, Error*) override {
     asked.push_back(endpoint);
     last = request;
     Answers next = std::move(calls.front());
@@ -52,7 +52,7 @@ class ScriptedFetcher final : public Fetcher {
   }
   std::shared_ptr<FetchCall> CreateOther(const std::string& endpoint, std::string_view /*method*/,
                                          const std::string& /*request*/, Error* error) override {
-    return Create(endpoint, {}, Connection::kNew, error);
+    return Create(endpoint, {}, Connection::kNew, Reader::kBlocks, error);
   }
 
   std::vector<std::string> asked;
@@ -94,7 +94,7 @@ class HistoryReaderTest : public testing::Test {
       offsets_.push_back(message.position()->offset);
       return offsets_.size() < visits_max;
     };
-    return reader_->Fetch(topic, {}, options, {visit, on_gap}, "y:1");
+    return reader_->Fetch(topic, options, {visit, on_gap}, "y:1");
   }
 
   ScriptedFetcher* fetcher_;
@@ -105,7 +105,7 @@ class HistoryReaderTest : public testing::Test {
 TEST_F(HistoryReaderTest, AVisitorThatThrowsEndsTheCall) {
   fetcher_->calls = {{Batch(3, 5)}};
   const FetchVisitor visit = [](const Message&) -> bool { throw std::runtime_error("no"); };
-  EXPECT_THROW(reader_->Fetch("a", {}, {}, {visit, nullptr}, "y:1"), std::runtime_error);
+  EXPECT_THROW(reader_->Fetch("a", {}, {visit, nullptr}, "y:1"), std::runtime_error);
   EXPECT_EQ(fetcher_->cancels, 1);
   reader_->Close();
   EXPECT_EQ(fetcher_->cancels, 1) << "the call is no longer among those that run";

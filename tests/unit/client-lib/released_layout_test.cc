@@ -2,22 +2,24 @@
 //
 // An application runs with a later libbelfry_client.so of the same name than it was built with. So
 // what is passed by value or reference keeps its size in every version; these are those of
-// 66f4e1b. A member more needs another way: a function of its own.
+// 66f4e1b. Only structs with an OptionsLayout may grow, and only behind it.
 #include <belfry/belfry.h>
 #include <gtest/gtest.h>
 
 #include <cstddef>
 
+#include "client-lib/src/released_options.h"
+
 namespace belfry {
 namespace {
 
 TEST(ReleasedLayout, StaysAsReleased) {
-  EXPECT_EQ(sizeof(ClientOptions), 352u);
+  EXPECT_EQ(sizeof(released::ClientOptions), 352u);
   EXPECT_EQ(sizeof(TlsOptions), 96u);
-  EXPECT_EQ(sizeof(SubscribeOptions), 328u);
-  EXPECT_EQ(sizeof(PublishOptions), 80u);
+  EXPECT_EQ(sizeof(released::SubscribeOptions), 328u);
+  EXPECT_EQ(sizeof(released::PublishOptions), 80u);
   EXPECT_EQ(sizeof(PublishOutcome), 88u);
-  EXPECT_EQ(sizeof(FetchOptions), 136u);
+  EXPECT_EQ(sizeof(released::FetchOptions), 136u);
   EXPECT_EQ(sizeof(FetchResult), 88u);
   EXPECT_EQ(sizeof(Start), 104u);
   EXPECT_EQ(sizeof(Positions), 80u);
@@ -31,6 +33,25 @@ TEST(ReleasedLayout, StaysAsReleased) {
   EXPECT_EQ(sizeof(StateChange), 128u);
   EXPECT_EQ(sizeof(Subscription), 16u);
   EXPECT_EQ(sizeof(Client), 32u);
+}
+
+template <class Options>
+size_t PlaceOfLayout() {
+  const Options options;
+  return reinterpret_cast<uintptr_t>(&options.layout) - reinterpret_cast<uintptr_t>(&options);
+}
+
+TEST(ReleasedLayout, NoOptionIsAddedBeforeTheLayout) {
+  EXPECT_EQ(PlaceOfLayout<ClientOptions>(), sizeof(released::ClientOptions));
+  EXPECT_EQ(PlaceOfLayout<SubscribeOptions>(), 336u);
+  EXPECT_EQ(PlaceOfLayout<PublishOptions>(), sizeof(released::PublishOptions));
+  EXPECT_EQ(PlaceOfLayout<PutOptions>(), sizeof(released::PutOptions));
+  EXPECT_EQ(PlaceOfLayout<FetchOptions>(), sizeof(released::FetchOptions));
+  EXPECT_EQ(PlaceOfLayout<HoldOptions>(), sizeof(released::HoldOptions));
+  EXPECT_EQ(PlaceOfLayout<RequestOptions>(), sizeof(released::RequestOptions));
+  EXPECT_EQ(PlaceOfLayout<TopicOptions>(), sizeof(released::TopicOptions));
+  EXPECT_EQ(PlaceOfLayout<WorkOptions>(), sizeof(released::WorkOptions));
+  EXPECT_EQ(PlaceOfLayout<MirrorOptions>(), 0u);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
     waiting -> held -> ended          waiting -> ended
 """
 import asyncio
+import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Literal
 
@@ -50,6 +51,8 @@ class Claim:
         """The release is stored, or its first attempt has failed."""
         self.on_lost: Callable[[], None] | None = None
         """Called when it ends by anything but `release`."""
+        self.block_left: asyncio.Future[None] | None = None
+        """Of an `async with` block that the end of the lease has interrupted."""
         self._on_end, self._waits = isolated(on_end), waits
         self._updates: list[tuple[int, asyncio.Future[None]]] = []
 
@@ -65,7 +68,13 @@ class Claim:
         timer = asyncio.get_running_loop().call_later(min(timeout, 1e9), lambda: fail(self.result, timed_out(
             f"{self.name} was not {verb} within {timeout:g} s", self.owner.obstacle(self))))
         try:
-            return await self.result
+            is_granted = await self.result
+            if is_granted and self.kind == "lease":
+                # Other tasks have run since the grant.
+                self.owner.check_contact(time.monotonic())
+                if self.ended.done():
+                    raise self.ended.result()
+            return is_granted
         except BaseException:
             self.release()
             raise

@@ -57,4 +57,5 @@ CODES = {
     108: ("NOBODY_THERE", "start a client that serves the topic, or holds the key"),
     109: ("REQUEST_FAILED", "check the request handler"),
     110: ("LEASE_LOST", "stop the work that the lease protects, and acquire it again"),
+    111: ("CANCELLED", "repeat the operation if it is still needed"),
 }

@@ -52,6 +52,7 @@ class HeldKey:
         self._written = False
         self._seen: Message | None = None
         self._lease_number = 0
+        self._block_left: asyncio.Future[None] | None = None
         self._releasing: list[Claim] = []
         # Names the timer that runs while the lease is free and other waiters go first.
         self._turn = object()
@@ -112,8 +113,12 @@ class HeldKey:
             self.abandon()
         for claim in self.claims[:]:
             claim.end(why)
+            self._block_left = self._block_left or claim.block_left
 
     def resume(self) -> None:
+        """A lease stays until the block that it protects has been left."""
+        if self._block_left is not None and not self._block_left.done():
+            return self._block_left.add_done_callback(lambda _: self.resume())
         self._paused = False
         self.reconcile()
 

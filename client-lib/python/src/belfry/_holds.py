@@ -10,7 +10,7 @@ from ._arguments import Payload
 from ._claim import Claim
 from ._errors import BelfryError
 from ._opening import Resource
-from ._tasks import is_done_within
+from ._tasks import is_done_within, settle
 
 
 class _Hold(Resource):
@@ -74,6 +74,7 @@ class Lease(_Hold):
             # A task that closes the client itself knows what it does.
             if task is not None and task is not asyncio.current_task():
                 self._interrupted = task
+                self._claim.block_left = task.get_loop().create_future()
                 task.cancel()
         self._claim.on_lost = interrupt
         return self
@@ -82,6 +83,8 @@ class Lease(_Hold):
                         traceback: TracebackType | None) -> None:
         task, self._interrupted = self._interrupted, None
         claim = self._claim
+        if claim.block_left is not None:
+            settle(claim.block_left, None)
         if task is None:
             claim.owner.check_contact(time.monotonic())  # The block may have kept the event loop from noticing.
             await self._end()

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The operations of a Client with Asio's completion tokens:
+//
+//     const belfry::AsioClient broker(*client, io.get_executor());
+//     belfry::PublishResult sent = co_await broker.AsyncPublish("news", "hi", asio::use_awaitable);
+//
+// Each operation completes with one result, which holds its Error, so none throws. It copies its
+// arguments. A cancelled operation completes at once with kCancelled; a publish is then UNKNOWN.
+//
+// This header uses standalone Asio, 1.22 or later. It uses Boost's if only that is installed, if
+// only that has been included before, or if BELFRY_BOOST_ASIO is defined. Cancellation needs Boost
+// 1.77.
+//
+// Threads: Thread-safe. The execution context must outlive the client.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "belfry/asio_executor.h"
+#include "belfry/asio_operation.h"
+#include "belfry/belfry.h"
+#include "belfry/direct_calls.h"
+
+namespace belfry {
+
+// A Client as an I/O object of Asio. It is cheap to copy. With GCC 12, pass options as variables:
+// that compiler destroys braces such as `{.key = "k"}` twice in a co_await expression.
+class BELFRY_ASIO_KIND AsioClient {
+ public:
+  // Asio's any_io_executor.
+  using executor_type = detail::net::any_io_executor;
+
+  // Completion handlers run on `executor`, unless they have an associated executor.
+  AsioClient(Client& client, executor_type executor)
+      : calls_(client), executor_(std::move(executor)) {}
+
+  // The executor that was given to the constructor.
+  executor_type get_executor() const { return executor_; }
+
+  // Publishes a message, and completes with a PublishResult. It fails with kInFlightFull instead of
+  // waiting for room.
+  template <class Token>
+  auto AsyncPublish(std::string_view topic, std::string_view payload, Token&& token) const {
+    return AsyncPublish(topic, payload, PublishOptions(), std::forward<Token>(token));
+  }
+  // The same with options.
+  template <class Token>
+  auto AsyncPublish(std::string_view topic, std::string_view payload, PublishOptions options,
+                    Token&& token) const {
+    return Initiate<PublishResult, detail::Cancellation::kWithEffects, Token>(
+        token, [calls = calls_, own_topic = std::string(topic), own_payload = std::string(payload),
+                own_options = std::move(options)](const auto& done) {
+          calls.Publish(own_topic, own_payload, own_options, done);
+        });
+  }
+
+  // Sends a request, and completes with Replies.
+  template <class Token>
+  auto AsyncRequest(std::string_view topic, std::string_view payload, Token&& token) const {
+    return AsyncRequest(topic, payload, RequestOptions(), std::forward<Token>(token));
+  }
+  // The same with options.
+  template <class Token>
+  auto AsyncRequest(std::string_view topic, std::string_view payload, RequestOptions options,
+                    Token&& token) const {
+    return Initiate<Replies, detail::Cancellation::kWithEffects, Token>(
+        token, [calls = calls_, own_topic = std::string(topic), own_payload = std::string(payload),
+                own_options = std::move(options)](const auto& done) {
+          return calls.Request(own_topic, own_payload, own_options, done);
+        });
+  }
+
+  // Sets the value of a key, and completes with a PublishResult. An empty payload removes the key.
+  template <class Token>
+  auto AsyncPut(std::string_view topic, std::string_view key, std::string_view payload,
+                Token&& token) const {
+    return AsyncPut(topic, key, payload, PutOptions(), std::forward<Token>(token));
+  }
+  // The same with options.
+  template <class Token>
+  auto AsyncPut(std::string_view topic, std::string_view key, std::string_view payload,
+                PutOptions options, Token&& token) const {
+    return Initiate<PublishResult, detail::Cancellation::kWithEffects, Token>(
+        token,
+        [calls = calls_, own_topic = std::string(topic), own_key = std::string(key),
+         own_payload = std::string(payload), own_options = std::move(options)](const auto& done) {
+          calls.Put(own_topic, own_key, own_payload, own_options, done);
+        });
+  }
+
+  // Adds to a counter, and completes with an AddResult.
+  template <class Token>
+  auto AsyncAdd(std::string_view topic, std::string_view key, int64_t number, Token&& token) const {
+    return AsyncAdd(topic, key, number, PutOptions(), std::forward<Token>(token));
+  }
+  // The same with options.
+  template <class Token>
+  auto AsyncAdd(std::string_view topic, std::string_view key, int64_t number, PutOptions options,
+                Token&& token) const {
+    return Initiate<AddResult, detail::Cancellation::kWithEffects, Token>(
+        token, [calls = calls_, own_topic = std::string(topic), own_key = std::string(key), number,
+                own_options = std::move(options)](const auto& done) {
+          calls.Add(own_topic, own_key, number, own_options, done);
+        });
+  }
+
+  // Reads the value of a key, and completes with a GetResult.
+  template <class Token>
+  auto AsyncGet(std::string_view topic, std::string_view key, Token&& token) const {
+    return AsyncGet(topic, key, std::chrono::seconds(10), std::forward<Token>(token));
+  }
+  // The same with another timeout than 10 s.
+  template <class Token>
+  auto AsyncGet(std::string_view topic, std::string_view key, std::chrono::milliseconds patience,
+                Token&& token) const {
+    return Initiate<GetResult, detail::Cancellation::kWithoutEffects, Token>(
+        token,
+        [calls = calls_, own_topic = std::string(topic), own_key = std::string(key),
+         patience](const auto& done) { return calls.Get(own_topic, own_key, patience, done); });
+  }
+
+  // Counts the keys or members of a topic, and completes with a CountResult.
+  template <class Token>
+  auto AsyncCount(std::string_view topic, Token&& token) const {
+    return AsyncCount(topic, std::chrono::seconds(10), std::forward<Token>(token));
+  }
+  // The same with another timeout than 10 s.
+  template <class Token>
+  auto AsyncCount(std::string_view topic, std::chrono::milliseconds patience, Token&& token) const {
+    return Initiate<CountResult, detail::Cancellation::kWithoutEffects, Token>(
+        token, [calls = calls_, own_topic = std::string(topic), patience](const auto& done) {
+          return calls.Count(own_topic, patience, done);
+        });
+  }
+
+  // Reads the history of a topic, and completes with a History. That holds all messages, so limit
+  // them by the options.
+  template <class Token>
+  auto AsyncFetch(std::string_view topic, FetchOptions options, Token&& token) const {
+    return Initiate<History, detail::Cancellation::kWithoutEffects, Token>(
+        token, [calls = calls_, own_topic = std::string(topic), own_options = std::move(options)](
+                   const auto& done) { return calls.Fetch(own_topic, own_options, done); });
+  }
+
+  // Runs Client::Drain while the executor goes on calling handlers and on_lost, and completes with
+  // the bool that it returns. It cannot be cancelled.
+  template <class Token>
+  auto AsyncDrain(std::chrono::milliseconds timeout, Token&& token) const {
+    return AsyncDrain(timeout, HandOver::kNo, std::forward<Token>(token));
+  }
+  // The same with a choice of what happens to members.
+  template <class Token>
+  auto AsyncDrain(std::chrono::milliseconds timeout, HandOver hand_over, Token&& token) const {
+    return Initiate<bool, detail::Cancellation::kNever, Token>(
+        token, [calls = calls_, timeout, hand_over](const auto& done) {
+          calls.Drain(timeout, hand_over, done);
+        });
+  }
+
+ private:
+  template <class Result, detail::Cancellation Cancels, class Token, class Begin>
+  auto Initiate(std::remove_reference_t<Token>& token, Begin begin) const {
+    return detail::net::async_initiate<Token, void(Result)>(
+        [io = executor_](auto handler, Begin given) {
+          using Operation = detail::AsioOperation<Result, decltype(handler)>;
+          Operation::template Start<Cancels>(io, std::move(handler), given);
+        },
+        token, std::move(begin));
+  }
+
+  DirectCalls calls_;
+  executor_type executor_;
+};
+
+}  // namespace belfry

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The operations of a Client for adapters to event loops and coroutine frameworks, such as asio.h.
+// None of them blocks, and their callbacks do not pass through the client's executor.
+//
+// A callback runs exactly once, at the latest when the client is closed: on a thread of the
+// library, or inside any call of the client, including the one that was given it. It must not
+// block, so let it post the result to where it is needed.
+//
+// Threads: Thread-safe. It may outlive its Client; operations then fail with kClientClosed.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "belfry/client.h"
+#include "belfry/export.h"
+
+namespace belfry {
+
+// A cheap handle on a client, whose operations call back in place.
+class BELFRY_API DirectCalls {
+ public:
+  // Does not keep the client open.
+  explicit DirectCalls(Client& client);
+
+  // As Client::Publish, but always fails with kInFlightFull instead of waiting for room.
+  void Publish(std::string_view topic, std::string_view payload, const PublishOptions& options,
+               PublishCallback done) const;
+  // As Client::Put.
+  void Put(std::string_view topic, std::string_view key, std::string_view payload,
+           const PutOptions& options, PublishCallback done) const;
+  // As Client::Add.
+  void Add(std::string_view topic, std::string_view key, int64_t number, const PutOptions& options,
+           AddCallback done) const;
+  // As Client::Request.
+  CancelFunction Request(std::string_view topic, std::string_view payload,
+                         const RequestOptions& options, std::function<void(Replies)> done) const;
+  // As Client::GetAsync.
+  CancelFunction Get(std::string_view topic, std::string_view key,
+                     std::chrono::milliseconds patience, std::function<void(GetResult)> done) const;
+  // As Client::CountAsync.
+  CancelFunction Count(std::string_view topic, std::chrono::milliseconds patience,
+                       std::function<void(CountResult)> done) const;
+  // As Client::FetchAsync.
+  CancelFunction Fetch(std::string_view topic, const FetchOptions& options,
+                       std::function<void(History)> done) const;
+  // Runs Client::Drain on a new thread. If the system has none to spare, it closes the client and
+  // reports false.
+  void Drain(std::chrono::milliseconds timeout, HandOver hand_over,
+             std::function<void(bool)> done) const;
+
+ private:
+  std::weak_ptr<client::ClientCore> core_;
+  std::weak_ptr<client::HistoryReader> history_;
+};
+
+}  // namespace belfry

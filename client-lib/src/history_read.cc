@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "client-lib/src/history_read.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client-lib/src/gap_convert.h"
+#include "client-lib/src/make_error.h"
+#include "client-lib/src/record.h"
+#include "client-lib/src/replay_progress.h"
+#include "common/topic/topic.h"
+
+namespace belfry::client {
+namespace {
+
+// Another node may answer; of what this one says, no other would say otherwise.
+bool TryElsewhere(const FetchResult& result) {
+  return result.messages == 0 && !result.next && result.found &&
+         (result.error.code == Error::kConnectionLost || result.error.code == Error::kTimeout ||
+          result.error.code == Error::kShuttingDown || result.error.code == Error::kNodeDrained ||
+          result.error.code == Error::kNodeJoining);
+}
+
+// A run without messages: nothing is left before it. With a gap it stands before the first message.
+// Or the answer to a count.
+void NoteRemoved(const DeliverBatch& batch, const FetchGapVisitor& on_gap, FetchResult& result) {
+  v1::MessageBatch wire;
+  const std::string_view bytes = batch.frame.bytes;
+  if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
+  for (const v1::Run& run : wire.runs()) result.next = Position{run.epoch(), run.base_offset()};
+  if (wire.has_values()) result.messages = wire.values();
+  if (wire.has_gap() && on_gap) on_gap(GapFromWire(wire.gap()));
+}
+
+ReadQuery QueryOf(std::string_view topic, std::chrono::milliseconds patience, std::string first) {
+  ReadQuery query;
+  query.patience = patience;
+  query.first = std::move(first);
+  query.request.set_topic(std::string(topic));
+  if (const Status valid = ValidateTopic(topic, kTopicBytesMax); !valid.ok()) {
+    query.wrong = MakeError(ErrorCode::kBadTopic, MessageOf(valid));
+  }
+  return query;
+}
+
+}  // namespace
+
+ReadRoutes::ReadRoutes(std::vector<std::string> endpoints, std::unique_ptr<Fetcher> fetcher,
+                       Endpoints discovered)
+    : endpoints_(std::move(endpoints)),
+      fetcher_(std::move(fetcher)),
+      discovered_(std::move(discovered)) {}
+
+std::vector<std::string> ReadRoutes::EndpointsFrom(const std::string& first) const {
+  std::vector<std::string> order;
+  if (!first.empty()) order.push_back(first);
+  for (const std::string& endpoint : endpoints_) {
+    if (endpoint != first) order.push_back(endpoint);
+  }
+  if (!discovered_) return order;
+  for (std::string& endpoint : discovered_()) {
+    if (std::ranges::count(order, endpoint) == 0) order.push_back(std::move(endpoint));
+  }
+  return order;
+}
+
+bool ReadRoutes::Enter(const std::shared_ptr<FetchCall>& call) {
+  MutexLock lock(mutex_);
+  if (closed_) return false;
+  running_.insert(call);
+  return true;
+}
+
+void ReadRoutes::Leave(const std::shared_ptr<FetchCall>& call) {
+  MutexLock lock(mutex_);
+  running_.erase(call);
+}
+
+void ReadRoutes::Close() {
+  MutexLock lock(mutex_);
+  closed_ = true;
+  for (const auto& call : running_) call->Cancel();
+  fetcher_->Close();
+}
+
+bool ReadRoutes::closed() const {
+  MutexLock lock(mutex_);
+  return closed_;
+}
+
+ReadQuery ReadQuery::OfFetch(std::string_view topic, const FetchOptions& options,
+                             std::string first) {
+  ReadQuery query = QueryOf(topic, options.patience, std::move(first));
+  if (options.start.kind() == Start::Kind::kResume) {
+    query.wrong = MakeError(ErrorCode::kBadStart, "a fetch cannot start at a Resume position");
+    return query;
+  }
+  v1::FetchRequest& request = query.request;
+  *request.mutable_from() = ReplayProgress(options.start).NextStart();
+  request.set_to_offset(options.to_offset);
+  request.set_max_messages(options.max_messages);
+  request.set_max_bytes(options.max_bytes);
+  for (const std::string& key : options.keys) request.add_keys(key);
+  if (options.before) {
+    request.mutable_before()->set_epoch(options.before->epoch);
+    request.mutable_before()->set_offset(options.before->offset);
+  }
+  return query;
+}
+
+ReadQuery ReadQuery::OfCount(std::string_view topic, std::chrono::milliseconds patience,
+                             std::string first) {
+  ReadQuery query = QueryOf(topic, patience, std::move(first));
+  query.request.set_count_values(true);
+  // Brokers that cannot count either refuse this start, or send the values, which are counted here.
+  query.request.mutable_from()->set_state(true);
+  return query;
+}
+
+HistoryRead::HistoryRead(ReadRoutes& routes, ReadQuery query, Fetcher::Reader reader,
+                         Visitors visitors)
+    : routes_(routes),
+      query_(std::move(query)),
+      reader_(reader),
+      visitors_(visitors),
+      keys_(query_.request.keys().begin(), query_.request.keys().end()) {}
+
+HistoryRead::~HistoryRead() {
+  if (call_ == nullptr) return;
+  call_->Cancel();
+  routes_.Leave(call_);
+}
+
+bool HistoryRead::Begin() {
+  result_.error = query_.wrong;
+  if (query_.wrong) return false;
+  endpoints_ = routes_.EndpointsFrom(query_.first);
+  return CallNextNode();
+}
+
+bool HistoryRead::CallNextNode() {
+  for (; next_endpoint_ < endpoints_.size(); ++next_endpoint_) {
+    result_ = FetchResult();
+    const auto connection = std::exchange(connection_, Fetcher::Connection::kIdleOrNew);
+    auto call = routes_.fetcher().Create(endpoints_[next_endpoint_], query_.request, connection,
+                                         reader_, &result_.error);
+    if (call == nullptr) continue;
+    if (!routes_.Enter(call)) {
+      result_.error = MakeError(ErrorCode::kClientClosed);
+      return false;
+    }
+    call_ = std::move(call);
+    return true;
+  }
+  return false;
+}
+
+bool HistoryRead::Take(FetchCall::Answer answer) {
+  if (answer.batch) {
+    if (Visit(*std::move(answer.batch))) return true;
+    call_->Cancel();
+  } else {
+    result_.found = !answer.no_log;
+    if (!answer.no_log) result_.error = std::move(answer.error);
+  }
+  const bool reused = call_->reused();
+  routes_.Leave(std::exchange(call_, nullptr));
+  if (!TryElsewhere(result_)) return false;
+  if (reused && result_.error.code == Error::kConnectionLost) {
+    // The node may be well, and only the old connection dead.
+    connection_ = Fetcher::Connection::kNew;
+  } else {
+    ++next_endpoint_;
+  }
+  return CallNextNode();
+}
+
+bool HistoryRead::Visit(FrameBytes bytes) {
+  const auto batch = ParseMessageBatch(std::move(bytes));
+  if (batch == nullptr) {
+    result_.error = MakeError(ErrorCode::kProtocolError,
+                              "the broker sent a batch that this client cannot read");
+    return false;
+  }
+  if (batch->records.empty()) NoteRemoved(*batch, visitors_.on_gap, result_);
+  for (uint32_t i = 0; i < batch->records.size(); ++i) {
+    const Record& record = batch->records[i];
+    ++result_.messages;
+    if (record.position) result_.next = {record.position->epoch, record.position->offset + 1};
+    if (!keys_.empty() && !keys_.contains(record.view.key)) continue;
+    if (!visitors_.on_message(Message(RecordOf(batch, i)))) return false;
+  }
+  return true;
+}
+
+FetchResult HistoryRead::TakeResult() {
+  if (!result_.ok() && !query_.wrong && routes_.closed()) {
+    result_.error = MakeError(ErrorCode::kClientClosed);
+  }
+  return std::move(result_);
+}
+
+}  // namespace belfry::client
