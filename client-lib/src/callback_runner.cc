@@ -170,6 +170,8 @@ bool CallbackRunner::WaitUntilIdle(std::chrono::steady_clock::time_point deadlin
 CallbackRunner::Progress::Waited CallbackRunner::Progress::Await(
     Deadline until, const std::function<bool(Deadline)>& wait) {
   constexpr std::chrono::milliseconds kLookEvery{50};
+  // The time between two waits does not count, but a stall that was found is not waited for again.
+  if (advanced_at_ != Deadline()) advanced_at_ = std::chrono::steady_clock::now();
   for (Deadline next = std::chrono::steady_clock::now(); !wait(std::min(until, next));) {
     next = std::chrono::steady_clock::now();
     if (next >= until) return Waited::kLate;
@@ -196,7 +198,8 @@ bool CallbackRunner::Progress::IsStalled() {
       (pool != nullptr && pool->HasAdvanced(&begun_in_pool_))) {
     advanced_at_ = now;
   }
-  return now - advanced_at_ >= kStall;
+  if (now - advanced_at_ >= kStall) advanced_at_ = Deadline();
+  return advanced_at_ == Deadline();
 }
 
 CallbackRunner::Waiting::Waiting(CallbackRunner& runner) : runner_(runner) {

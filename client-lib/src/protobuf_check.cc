@@ -46,10 +46,16 @@ std::vector<const char*> ImportedNames() {
   return names;
 }
 
+bool IsInEveryProtobuf(std::string_view name) {
+  const auto has = [name](const char* part) { return name.find(part) != std::string_view::npos; };
+  // A program that links the same version statically may lack those for enums and strings.
+  return has("6google8protobuf") && !has("Enum") && !has("ArenaStringPtr");
+}
+
 std::set<std::string> ProtobufProviders() {
   std::set<std::string> providers;
   for (const char* const name : ImportedNames()) {
-    if (std::string_view(name).find("6google8protobuf") == std::string_view::npos) continue;
+    if (!IsInEveryProtobuf(name)) continue;
     Dl_info info{};
     ElfW(Sym)* symbol = nullptr;
     dladdr1(dlsym(RTLD_DEFAULT, name), &info, reinterpret_cast<void**>(&symbol), RTLD_DL_SYMENT);
