@@ -416,7 +416,12 @@ void LocalSubscription::NoteMissed(const std::vector<QueuedEvent>& events) {
     counts_->gaps.fetch_add(1, std::memory_order_relaxed);
   };
   for (const QueuedEvent& event : events) {
-    if (event.kind == QueuedEvent::Kind::kGap) add(*event.gap);
+    if (event.kind == QueuedEvent::Kind::kConfirmed) owes_confirmation_ = true;
+    if (event.kind == QueuedEvent::Kind::kGap) {
+      // The next reader of a log gets its gaps again.
+      const bool is_of_log = replay_ && std::ranges::any_of(event.gap->topics, &TopicGap::epoch);
+      if (!is_of_log) add(*event.gap);
+    }
     if (event.kind != QueuedEvent::Kind::kMessage) continue;
     for (const Record& record : std::span(event.record.get(), event.count)) {
       if (replay_ && record.position) continue;
@@ -430,6 +435,12 @@ void LocalSubscription::NoteMissed(const std::vector<QueuedEvent>& events) {
 void LocalSubscription::TellMissed(MutexLock& lock) {
   if (missed_ == nullptr || strands_.running() > 1 || !options_.on_gap) return;
   const std::unique_ptr<Gap> gap = std::move(missed_);
+  if (std::exchange(owes_confirmation_, false)) {
+    lock.unlock();
+    CallGuarded(options_.on_confirmed, on_threw_);
+    lock.lock();
+    if (stage_ != Stage::kFinishing) return;
+  }
   lock.unlock();
   CallGuarded([&] { options_.on_gap(*gap); }, on_threw_);
   lock.lock();

@@ -245,6 +245,8 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   // What Silence has taken from a subscription that was finishing, until on_gap gets it.
   std::unique_ptr<Gap> missed_ BELFRY_GUARDED_BY(mutex_);
   bool has_missed_ BELFRY_GUARDED_BY(mutex_) = false;
+  // on_confirmed was among it, and comes before that gap.
+  bool owes_confirmation_ BELFRY_GUARDED_BY(mutex_) = false;
   // Its part of DeliveryCounts::queued.
   size_t counted_ BELFRY_GUARDED_BY(mutex_) = 0;
   EndCall on_end_ BELFRY_GUARDED_BY(mutex_);

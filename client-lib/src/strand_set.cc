@@ -162,6 +162,7 @@ void StrandSet::Clear(std::vector<QueuedEvent>* left) {
     }
     strand.queue.Clear();
   }
+  if (left != nullptr) std::ranges::move(barriers_, std::back_inserter(*left));
   barriers_.clear();
 }
 
