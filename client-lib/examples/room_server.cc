@@ -3,6 +3,10 @@
 // what was said, and exactly one server owns each room and rolls its dice.
 //
 //   room_server PORT [HOST:PORT...]     then: nc 127.0.0.1 PORT, and type ROOM NAME, text or /roll
+#ifdef __clang__  // Asio 1.22 does not detect Clang's coroutines.
+#define ASIO_HAS_CO_AWAIT 1
+#define ASIO_HAS_STD_COROUTINE 1
+#endif
 #include <belfry/asio.h>
 
 #include <asio.hpp>

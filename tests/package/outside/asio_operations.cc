@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // usage: asio_operations HOST:PORT      of a broker with key-value topics below "rooms"
 // Uses belfry/asio.h with each kind of completion token, and prints what went wrong.
+#ifdef __clang__  // Asio 1.22 does not detect Clang's coroutines.
+#define ASIO_HAS_CO_AWAIT 1
+#define ASIO_HAS_STD_COROUTINE 1
+#endif
 #ifdef WITH_BOOST
 #include <utility>
 // Boost 1.74 lacks that include.

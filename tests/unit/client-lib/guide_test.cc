@@ -2,6 +2,10 @@
 //
 // The code of docs/connect/cpp.md, compiled and run; and a check that the guide shows nothing else.
 // There is no broker here: what needs one ends as it must without one.
+#ifdef __clang__  // Asio 1.22 does not detect Clang's coroutines.
+#define ASIO_HAS_CO_AWAIT 1
+#define ASIO_HAS_STD_COROUTINE 1
+#endif
 #include <belfry/asio.h>
 #include <belfry/belfry.h>
 #include <gtest/gtest.h>
