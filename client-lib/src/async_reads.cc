@@ -21,7 +21,7 @@ struct AsyncReads::Read {
   const std::shared_ptr<ReadRoutes> routes;
   const Instant begin_by;
   uint64_t id = 0;
-  // Belongs to whoever takes the read out of the maps.
+  // Owned by the thread that removes the read from the maps.
   Done done;
   // Guarded by the mutex.
   std::weak_ptr<FetchCall> call;

@@ -16,7 +16,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// Keeps its tasks until it is told to run them.
+// Queues its tasks until RunAll.
 class IdleExecutor final : public Executor {
  public:
   void Post(std::function<void()> task) override {

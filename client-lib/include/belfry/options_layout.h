@@ -34,7 +34,6 @@ class OptionsLayout {
   // The same, because the original may have been compiled with other headers.
   constexpr OptionsLayout(const OptionsLayout& /*other*/) noexcept : OptionsLayout() {}
   // Changes nothing, for the same reason.
-  // NOLINTNEXTLINE(bugprone-unhandled-self-assignment,cert-oop54-cpp)
   constexpr OptionsLayout& operator=(const OptionsLayout& /*other*/) noexcept { return *this; }
 
  private:
