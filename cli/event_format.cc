@@ -18,18 +18,6 @@
 namespace belfry::cli {
 namespace {
 
-std::string_view OutcomeName(PublishOutcome::Kind kind) {
-  switch (kind) {
-    case PublishOutcome::Kind::kOk:
-      return "ok";
-    case PublishOutcome::Kind::kFailed:
-      return "failed";
-    case PublishOutcome::Kind::kUnknown:
-      return "unknown";
-  }
-  return "unknown";
-}
-
 // An epoch is an id, shown as in `belfry topics`; a string in JSON, so that no reader rounds it.
 std::string EpochText(uint64_t epoch) { return fmt::format("{:016x}", epoch); }
 
@@ -95,7 +83,7 @@ std::string GapJsonLine(const Gap& gap, const TopicGap* topic) {
       json.Null("from").Null("to").OptionalNumber("count", ExactCount(gap, *topic));
     }
   }
-  return json.Text("cause", CauseName(gap.cause)).Line();
+  return json.Text("cause", ToString(gap.cause)).Line();
 }
 
 // "lane_half_full", as enums stand in JSON.
@@ -109,34 +97,12 @@ std::string CodeName(const Error& error) {
 
 // With what to do, where that is not for the broker's operator.
 std::string CauseText(GapCause cause) {
-  if (cause != GapCause::kLocalOverflow) return std::string(CauseName(cause));
+  if (cause != GapCause::kLocalOverflow) return std::string(ToString(cause));
   return "local_overflow: the output is not being read fast enough; redirect it to a file, or "
          "subscribe to fewer topics";
 }
 
 }  // namespace
-
-std::string_view CauseName(GapCause cause) {
-  switch (cause) {
-    case GapCause::kOverflow:
-      return "overflow";
-    case GapCause::kReconnect:
-      return "reconnect";
-    case GapCause::kPeerLink:
-      return "peer_link";
-    case GapCause::kRetention:
-      return "retention";
-    case GapCause::kMemory:
-      return "memory";
-    case GapCause::kTopicReset:
-      return "topic_reset";
-    case GapCause::kLocalOverflow:
-      return "local_overflow";
-    case GapCause::kDamaged:
-      return "damaged";
-  }
-  return "unknown";
-}
 
 std::string Rfc3339(int64_t unix_us) {
   int64_t seconds = unix_us / 1'000'000;
@@ -337,7 +303,7 @@ std::optional<std::string> AchievedName(AckLevel level) {
 }
 
 std::string OutcomeText(const PublishOutcome& outcome) {
-  if (!outcome.ok()) return std::string(OutcomeName(outcome.kind));
+  if (!outcome.ok()) return std::string(ToString(outcome.kind));
   const auto achieved = AchievedName(outcome.achieved);
   if (!achieved) return "ok: sent";
   std::string text =
@@ -353,7 +319,7 @@ std::string OutcomeText(const PublishOutcome& outcome) {
 std::string OutcomeJson(const PublishOutcome& outcome, std::optional<uint64_t> line) {
   const auto achieved = outcome.ok() ? AchievedName(outcome.achieved) : std::nullopt;
   JsonObject json;
-  json.Text("outcome", OutcomeName(outcome.kind)).OptionalText("achieved", achieved);
+  json.Text("outcome", ToString(outcome.kind)).OptionalText("achieved", achieved);
   AddPosition(json, outcome.position);
   if (achieved) {
     json.Number("subscribers", outcome.subscribers).Number("nodes", outcome.nodes);

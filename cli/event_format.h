@@ -45,9 +45,6 @@ std::string MessageLine(const MessageFields& message, const MessageForm& form, c
 // that occurs more than once is an array.
 std::string MessageJson(const MessageFields& message);
 
-// As in JSON: "local_overflow".
-std::string_view CauseName(GapCause cause);
-
 // One line a topic; one with topic null if the gap does not say which.
 std::vector<std::string> GapText(const Gap& gap, const Style& style = Style());
 std::vector<std::string> GapJson(const Gap& gap);

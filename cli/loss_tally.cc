@@ -12,7 +12,7 @@
 namespace belfry::cli {
 
 void LossTally::AddGap(const Gap& gap) {
-  const std::string cause(CauseName(gap.cause));
+  const std::string cause(ToString(gap.cause));
   uint64_t count = gap.topics.empty() ? gap.count.value_or(0) : 0;
   for (const TopicGap& topic : gap.topics) count += topic.count;
   if (count > 0) lost_[cause] += count;

@@ -168,7 +168,7 @@ void PrintGap(const std::string& of, const Gap& gap) {
                          .Line());
   }
   JsonObject report = Report("gap", of);
-  report.Text("cause", cli::CauseName(gap.cause));
+  report.Text("cause", ToString(gap.cause));
   if (gap.count) report.Number("count", *gap.count);
   Print(report.Raw("topics", fmt::format("[{}]", fmt::join(topics, ","))));
 }
