@@ -46,6 +46,24 @@ PublishOutcome RefusedInChild() {
   return outcome;
 }
 
+SubscribeOptions TakeSubscribeOptions(SubscribeOptions& given) {
+  SubscribeOptions options = TakeCurrent(given);
+  client::OptionsByPosition rest = std::exchange(options.by_position, {});
+  if (options.queue_messages_max == 0) options.queue_messages_max = rest.queue_messages_max;
+  if (options.queue_bytes_max == 0) options.queue_bytes_max = rest.queue_bytes_max;
+  if (!options.start) options.start = std::move(rest.start);
+  if (!options.on_verdict) options.on_verdict = std::move(rest.on_verdict);
+  if (!options.on_attached) options.on_attached = std::move(rest.on_attached);
+  if (options.name.empty()) options.name = std::move(rest.name);
+  return options;
+}
+
+SubscribeOptions TakeReplayOptions(SubscribeOptions& given) {
+  SubscribeOptions options = TakeSubscribeOptions(given);
+  if (!options.start) options.start = Start::Now();
+  return options;
+}
+
 Subscription SubscriptionInChild(const std::function<void(const Error&)>& on_refused) {
   SubscribeOptions refused;
   refused.on_refused = on_refused ? on_refused : &client::PrintNotice;
@@ -179,7 +197,7 @@ Client::~Client() {
 Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler,
                                SubscribeOptions options) {
   if (core_->forked()) return SubscriptionInChild(options.on_refused);
-  return core_->Subscribe(std::move(filter), std::move(handler), TakeCurrent(options));
+  return core_->Subscribe(std::move(filter), std::move(handler), TakeSubscribeOptions(options));
 }
 
 Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
@@ -190,8 +208,7 @@ Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::st
 Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
                                std::function<void()> on_caught_up) {
   if (core_->forked()) return SubscriptionInChild(options.on_refused);
-  if (!options.start) options.start = Start::Now();
-  return core_->Subscribe(std::move(filter), std::move(handler), TakeCurrent(options), {},
+  return core_->Subscribe(std::move(filter), std::move(handler), TakeReplayOptions(options), {},
                           {.on_caught_up = std::move(on_caught_up)});
 }
 
@@ -199,8 +216,7 @@ Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::st
                                      MessageHandler handler, SubscribeOptions options,
                                      std::function<void()> on_caught_up) {
   if (core_->forked()) return SubscriptionInChild(options.on_refused);
-  if (!options.start) options.start = Start::Now();
-  return core_->Subscribe(Literal(std::string(topic)), std::move(handler), TakeCurrent(options),
+  return core_->Subscribe(Literal(std::string(topic)), std::move(handler), TakeReplayOptions(options),
                           std::move(keys), {.on_caught_up = std::move(on_caught_up)});
 }
 
@@ -371,7 +387,7 @@ Subscription Client::Serve(TopicFilter filter, RequestHandler handler, Subscribe
   if (core_->forked()) return SubscriptionInChild(options.on_refused);
   const std::string name = std::to_string(static_cast<int>(filter.kind)) + filter.text;
   return core_->Serve(std::move(filter), core_->serving().MakeServer(name, std::move(handler)),
-                      TakeCurrent(options));
+                      TakeSubscribeOptions(options));
 }
 
 void Client::Reply(const Message& request, std::string_view payload) {

@@ -33,6 +33,16 @@ namespace belfry {
 
 namespace client {
 class LocalSubscription;
+
+// What follows `concurrency` in an initializer of SubscribeOptions that names no fields.
+struct OptionsByPosition {
+  size_t queue_messages_max = 0;
+  size_t queue_bytes_max = 0;
+  std::optional<Start> start{};
+  std::function<void(Verdict)> on_verdict{};
+  std::function<void(const TopicAttached&)> on_attached{};
+  std::string name{};
+};
 }  // namespace client
 
 // Gets each message.
@@ -60,6 +70,8 @@ struct BELFRY_OPTIONS SubscribeOptions {
   // executor must have as many threads for it to help. The queue's bounds are divided by this
   // number.
   int concurrency = 1;
+  // For the library; leave it as it is. It keeps `parallel` out of an initializer by position.
+  client::OptionsByPosition by_position{};
   // An older spelling of concurrency, which counts if that is 1.
   int parallel = 1;
   // How many messages may wait for the handler; 0: the client's default.

@@ -88,6 +88,24 @@ def test_a_lease_that_is_lost_raises_at_the_end_of_its_block(client):
         assert lease.wait_ended(PATIENCE).code == "LEASE_LOST" and not lease.held
 
 
+def test_closing_in_another_thread_releases_a_lease_after_its_block(broker, client):
+    owner = belfry.blocking.connect(broker.address)
+    closing = threading.Thread(target=lambda: owner.close(timeout=PATIENCE))
+    with owner.acquire("state.jobs", "j") as lease:
+        closing.start()
+        assert lease.wait_ended(PATIENCE).code == "CLIENT_CLOSED"
+        assert not any(client.try_acquire("state.jobs", "j") for _ in range(50))
+    closing.join()
+    assert client.try_acquire("state.jobs", "j")
+
+
+def test_closing_inside_its_block_releases_a_lease(broker, client):
+    owner = belfry.blocking.connect(broker.address)
+    with owner.acquire("state.jobs", "j"):
+        owner.close()
+        assert client.try_acquire("state.jobs", "j")
+
+
 def test_a_handler_past_its_deadline_keeps_its_slot(stage, client):
     attempts, go_on = [], threading.Event()
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // usage: older_options HOST:PORT      of a broker with key-value topics below "rooms"
-// Is compiled with older headers. Each struct of options ends at a page that cannot be read.
+// Is compiled with older headers. Each struct of options ends at a page that cannot be read, or
+// is initialized by position.
 #include <belfry/belfry.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -27,14 +28,19 @@ int main(int argc, char** argv) {
   options.endpoints = {argv[1]};
   const auto client = belfry::Client::Create(options);
   if (client == nullptr) return 1;
-  belfry::SubscribeOptions subscribe;
-  subscribe.start = belfry::Start::Now();
+  std::promise<void> started;
+  const auto on_verdict = [&](belfry::Verdict) { started.set_value(); };
+  const auto overflow = belfry::OverflowPolicy::kDropOldest;
+  const auto start = belfry::Start::Now();
+  const belfry::SubscribeOptions subscribe{{}, {},    {},         overflow, 1, 5000,
+                                           0,  start, on_verdict, {},       {}};
   std::promise<std::string> received;
   auto room = client->Subscribe(
       belfry::Literal("rooms.old"),
       [&](const belfry::Message& message) { received.set_value(std::string(message.key())); },
       subscribe);
   room.WaitUntilConfirmed(std::chrono::seconds(60));
+  started.get_future().wait();
   auto& publish = AtEndOfPage<belfry::PublishOptions>();
   publish.key = "key";
   publish.want_counts = true;

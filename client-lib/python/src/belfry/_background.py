@@ -276,6 +276,9 @@ class Background:
     def thread(self) -> LoopThread:
         return self._threads.get(os.getpid()) or self._start()
 
+    def has(self, thread: LoopThread) -> bool:
+        return self._threads.get(os.getpid()) is thread
+
     async def call(self, work: Work[T]) -> T:
         return await self.thread().call(work)
 

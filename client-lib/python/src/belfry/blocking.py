@@ -6,6 +6,7 @@ connection of its own. Handlers and callbacks run in other threads, where they c
 import asyncio
 import concurrent.futures
 import contextlib
+import contextvars
 import functools
 import time
 from collections import deque
@@ -19,6 +20,7 @@ from ._background import Background, LoopThread, check_plain
 from ._errors import BelfryError, ConnectError
 from ._opening import Resource
 from ._options import Options, taking
+from ._tasks import settle
 
 __all__ = ["Client", "Lease", "Member", "Mirror", "Subscription", "Worker", "connect", "connect_lazily"]
 
@@ -27,6 +29,9 @@ T = TypeVar("T")
 U = TypeVar("U")
 R = TypeVar("R", bound=Resource)
 H = TypeVar("H", bound="_Handle[Any]")
+
+# The leases whose `with` blocks this thread is inside of.
+_entered: contextvars.ContextVar[frozenset["Lease"]] = contextvars.ContextVar("entered", default=frozenset())
 
 
 async def _now(function: Callable[[], T]) -> T:
@@ -183,11 +188,34 @@ class Lease(_Handle[belfry.Lease]):
     def release(self, *, timeout: Duration | None = None) -> None:
         self._end("release", timeout)
 
+    def __enter__(self) -> "Lease":
+        claim = self._inner._claim
+
+        def await_block() -> None:
+            claim.block_left = asyncio.get_running_loop().create_future()
+        claim.on_lost = await_block
+        _entered.set(_entered.get() | {self})
+        return self
+
     def __exit__(self, *exception: object) -> None:
+        self._leave_block()
         self._end()
         ended = self._inner._claim.ended
         if exception[0] is None and ended.done() and ended.result().code == "LEASE_LOST":
             raise ended.result()
+
+    def _leave_block(self) -> None:
+        """Lets a client that closes release the lease."""
+        claim = self._inner._claim
+
+        def leave() -> None:
+            claim.on_lost = None
+            if claim.block_left is not None:
+                settle(claim.block_left, None)
+        _entered.set(_entered.get() - {self})
+        if not self._thread.is_inherited:
+            with contextlib.suppress(RuntimeError):  # The client has closed its loop.
+                claim.ended.get_loop().call_soon_threadsafe(leave)
 
 
 class Worker(_Handle[belfry.Worker]):
@@ -327,6 +355,9 @@ class Client:
 
     def close(self, *, timeout: Duration = 5, hand_over: bool = False) -> None:
         """Within a callback of this client, it does not wait."""
+        for lease in _entered.get():
+            if self._background.has(lease._thread):
+                lease._leave_block()
         self._background.close(seconds_of("timeout", timeout, zero=True), hand_over)
 
     def __enter__(self) -> "Client":
