@@ -112,9 +112,12 @@ struct Server {
 
   asio::awaitable<void> Listen(tcp::acceptor acceptor) {
     std::cout << "listening on " << acceptor.local_endpoint().port() << std::endl;
-    while (true) {
-      auto user = std::make_shared<User>(co_await acceptor.async_accept(use_awaitable));
-      asio::co_spawn(acceptor.get_executor(), Serve(std::move(user)), asio::detached);
+    const auto io = acceptor.get_executor();
+    for (std::error_code full;;) {  // out of descriptors
+      if (full) co_await asio::steady_timer(io, 100ms).async_wait(use_awaitable);
+      auto user = std::make_shared<User>(
+          co_await acceptor.async_accept(asio::redirect_error(use_awaitable, full)));
+      if (!full) asio::co_spawn(io, Serve(std::move(user)), asio::detached);
     }
   }
 

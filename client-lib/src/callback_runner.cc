@@ -194,7 +194,8 @@ bool CallbackRunner::Progress::IsStalled() {
   if (pool != nullptr) pool->StartMissingThread();
   const bool has_begun = runner_.has_begun_.exchange(false);
   const Deadline now = std::chrono::steady_clock::now();
-  if (has_begun || runner_.running_ > own ||
+  const bool may_pause = is_patient_ && runner_.closed_by_.load() == std::thread::id();
+  if (may_pause || has_begun || runner_.running_ > own ||
       (pool != nullptr && pool->HasAdvanced(&begun_in_pool_))) {
     advanced_at_ = now;
   }

@@ -63,7 +63,10 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
     enum class Waited : uint8_t { kDone, kStalled, kLate };
     using Deadline = std::chrono::steady_clock::time_point;
 
-    explicit Progress(CallbackRunner& runner) : runner_(runner) {}
+    // `is_patient`: the executor does not need this thread, so a pause is no stall until the client
+    // is closed.
+    explicit Progress(CallbackRunner& runner, bool is_patient = false)
+        : runner_(runner), is_patient_(is_patient) {}
     // Calls `wait` with near deadlines, until it returns true.
     Waited Await(Deadline until, const std::function<bool(Deadline)>& wait);
     Waited AwaitIdle(Deadline until);
@@ -72,6 +75,7 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
     bool IsStalled();
 
     CallbackRunner& runner_;
+    const bool is_patient_;
     uint64_t begun_in_pool_ = 0;
     Deadline advanced_at_ = std::chrono::steady_clock::now();
   };

@@ -17,6 +17,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,6 +32,7 @@
 #include "client-lib/src/frames.h"
 #include "client-lib/src/login_caller.h"
 #include "client-lib/src/mirror_table.h"
+#include "client-lib/src/notices.h"
 #include "client-lib/src/position_saver.h"
 #include "client-lib/src/process_origin.h"
 #include "client-lib/src/publish_queue.h"
@@ -41,7 +43,6 @@
 #include "client-lib/src/transport.h"
 #include "common/clock.h"
 #include "common/mutex.h"
-#include "client-lib/src/notices.h"
 
 namespace belfry::client {
 
@@ -135,6 +136,10 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   bool WaitUntilConnected(std::chrono::milliseconds timeout);
   bool Flush(std::chrono::milliseconds timeout);
   bool Drain(std::chrono::milliseconds timeout, HandOver hand_over = HandOver::kNo);
+  // Makes AwaitEnd wait for a thread that runs Drain for the application.
+  void AddDrainThread(std::future<void> has_ended);
+  // Call first on such a thread.
+  static void EnterDrainThread();
   // `linger`: how long a session may take to settle the publishes that were accepted.
   void Close(std::chrono::milliseconds linger = {});
   // After Close: waits for the transport, the timer and the callbacks that get their turn, unless
@@ -148,6 +153,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   bool StopWorkers(Instant until);
   bool StopSubscriptions(Instant until, CallbackRunner::Progress& progress);
   bool AwaitResults(Instant until);
+  bool AwaitReplies(Instant until);
   bool StopLeases(Instant until, CallbackRunner::Progress& progress);
   bool ReleaseHeldValues(Instant until, HandOver hand_over, CallbackRunner::Progress& progress);
   void Linger(std::chrono::milliseconds time);
@@ -289,6 +295,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   std::unique_ptr<Requests> requests_ BELFRY_GUARDED_BY(mutex_);
   std::unique_ptr<HeldValues> held_values_ BELFRY_GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<GroupWorker>> workers_ BELFRY_GUARDED_BY(mutex_);
+  std::vector<std::future<void>> drain_threads_ BELFRY_GUARDED_BY(mutex_);
   // Traffic; the rest of the numbers stands in the parts.
   ClientStats traffic_ BELFRY_GUARDED_BY(mutex_);
 };

@@ -19,6 +19,8 @@ namespace {
 
 using Waited = CallbackRunner::Progress::Waited;
 
+thread_local bool is_drain_thread = false;
+
 Duration TimeLeft(Instant until) {
   return std::max(until - std::chrono::steady_clock::now(), Duration(0));
 }
@@ -33,9 +35,12 @@ bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   const Instant until = DeadlineAfter(std::chrono::steady_clock::now(), timeout);
   const bool workers_stopped = StopWorkers(until);
   const bool servers_stopped = serving_.Stop(until);
-  CallbackRunner::Progress progress(*runner_);
+  CallbackRunner::Progress progress(*runner_, /*is_patient=*/is_drain_thread);
   const bool handlers_ended = StopSubscriptions(until, progress);
-  const bool stopped = AwaitResults(until) && handlers_ended && servers_stopped && workers_stopped;
+  // The other half is for leases and publishes.
+  const bool is_answered = AwaitReplies(until - TimeLeft(until) / 2);
+  const bool stopped =
+      AwaitResults(until) && is_answered && handlers_ended && servers_stopped && workers_stopped;
   const bool in_time = ReleaseHeldValues(until, hand_over, progress) && stopped;
   runner_->OnClosing();
   Work work;
@@ -50,6 +55,13 @@ bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   Close();
   return in_time && flushed;
 }
+
+void ClientCore::AddDrainThread(std::future<void> has_ended) {
+  const MutexLock lock(mutex_);
+  drain_threads_.push_back(std::move(has_ended));
+}
+
+void ClientCore::EnterDrainThread() { is_drain_thread = true; }
 
 void ClientCore::Close(std::chrono::milliseconds linger) {
   runner_->OnClosing();
@@ -85,7 +97,7 @@ void ClientCore::Linger(std::chrono::milliseconds time) {
   MutexLock lock(mutex_);
   const uint64_t last = machine_.publishes().last_id();
   Await(lock, time, [&]() BELFRY_REQUIRES(mutex_) {
-    return !machine_.in_session() || machine_.publishes().SettledThrough(last);
+    return !machine_.may_send_soon() || machine_.publishes().SettledThrough(last);
   });
 }
 
@@ -95,10 +107,14 @@ void ClientCore::AwaitEnd() {
   if (runner_->InsideExecutor() || std::ranges::any_of(Runners(), &CallbackRunner::Inside)) return;
   if (timer_ != nullptr && timer_->InThread()) return;
   LoopRunner::BeforeWait();
+  std::vector<std::future<void>> drain_threads;
   {
     MutexLock lock(mutex_);
     while (!machine_.over()) changed_.wait(lock);
+    if (!is_drain_thread) drain_threads.swap(drain_threads_);
   }
+  // Their results go to an executor that the application may destroy next.
+  for (const std::future<void>& has_ended : drain_threads) has_ended.wait();
   if (timer_ != nullptr) timer_->Join();
   for (CallbackRunner* const runner : Runners()) {
     if (CallbackRunner::Progress(*runner).AwaitIdle(Instant::max()) == Waited::kDone) continue;
@@ -151,6 +167,13 @@ bool ClientCore::AwaitResults(Instant until) {
   bool in_time = true;
   for (const auto& worker : Workers()) in_time = worker->AwaitResults(until) && in_time;
   return in_time;
+}
+
+bool ClientCore::AwaitReplies(Instant until) {
+  const auto idle = std::make_shared<std::promise<void>>();
+  const std::future<void> is_idle = idle->get_future();
+  requests().WhenIdle([idle] { idle->set_value(); });
+  return is_idle.wait_until(until) == std::future_status::ready;
 }
 
 bool ClientCore::StopLeases(Instant until, CallbackRunner::Progress& progress) {

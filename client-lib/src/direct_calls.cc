@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "belfry/direct_calls.h"
 
+#include <future>
 #include <system_error>
 #include <utility>
 
@@ -136,8 +137,14 @@ void DirectCalls::Drain(std::chrono::milliseconds timeout, HandOver hand_over,
     if (const auto history = weak_history.lock()) history->Close();
     return drained;
   };
+  const auto ended = std::make_shared<std::promise<void>>();
+  if (const auto core = Usable(core_)) core->AddDrainThread(ended->get_future());
   try {
-    StartQuietThread("belfry-drain", [drain, timeout, done] { done(drain(timeout)); }).detach();
+    StartQuietThread("belfry-drain", [drain, timeout, done, ended]() mutable {
+      client::ClientCore::EnterDrainThread();
+      std::exchange(done, nullptr)(drain(timeout));
+      ended->set_value();
+    }).detach();
   } catch (const std::system_error&) {
     drain(std::chrono::milliseconds(0));
     done(false);

@@ -15,21 +15,22 @@ namespace {
 
 // Another node may answer; of what this one says, no other would say otherwise.
 bool TryElsewhere(const FetchResult& result) {
-  return result.messages == 0 && !result.next && result.found &&
+  return result.found &&
          (result.error.code == Error::kConnectionLost || result.error.code == Error::kTimeout ||
           result.error.code == Error::kShuttingDown || result.error.code == Error::kNodeDrained ||
           result.error.code == Error::kNodeJoining);
 }
 
 // A run without messages: nothing is left before it. With a gap it stands before the first message.
-// Or the answer to a count.
-void NoteRemoved(const DeliverBatch& batch, const FetchGapVisitor& on_gap, FetchResult& result) {
+// Or the answer to a count. Returns whether it has a gap.
+bool NoteRemoved(const DeliverBatch& batch, const FetchGapVisitor& on_gap, FetchResult& result) {
   v1::MessageBatch wire;
   const std::string_view bytes = batch.frame.bytes;
-  if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
+  if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
   for (const v1::Run& run : wire.runs()) result.next = Position{run.epoch(), run.base_offset()};
   if (wire.has_values()) result.messages = wire.values();
   if (wire.has_gap() && on_gap) on_gap(GapFromWire(wire.gap()));
+  return wire.has_gap();
 }
 
 ReadQuery QueryOf(std::string_view topic, std::chrono::milliseconds patience, std::string first) {
@@ -165,7 +166,10 @@ bool HistoryRead::Take(FetchCall::Answer answer) {
   }
   const bool reused = call_->reused();
   routes_.Leave(std::exchange(call_, nullptr));
-  if (!TryElsewhere(result_)) return false;
+  // A node that stops may close the connection between a key's entry and the end of the call.
+  const bool has_entry = has_visited_ && keys_.size() == 1 && query_.request.from().state();
+  if (has_entry && result_.error.code == Error::kConnectionLost) result_.error = Error();
+  if (has_visited_ || has_gap_ || !TryElsewhere(result_)) return false;
   if (reused && result_.error.code == Error::kConnectionLost) {
     // The node may be well, and only the old connection dead.
     connection_ = Fetcher::Connection::kNew;
@@ -182,12 +186,13 @@ bool HistoryRead::Visit(FrameBytes bytes) {
                               "the broker sent a batch that this client cannot read");
     return false;
   }
-  if (batch->records.empty()) NoteRemoved(*batch, visitors_.on_gap, result_);
+  if (batch->records.empty()) has_gap_ = NoteRemoved(*batch, visitors_.on_gap, result_) || has_gap_;
   for (uint32_t i = 0; i < batch->records.size(); ++i) {
     const Record& record = batch->records[i];
     ++result_.messages;
     if (record.position) result_.next = {record.position->epoch, record.position->offset + 1};
     if (!keys_.empty() && !keys_.contains(record.view.key)) continue;
+    has_visited_ = true;
     if (!visitors_.on_message(Message(RecordOf(batch, i)))) return false;
   }
   return true;

@@ -99,6 +99,9 @@ class HistoryRead {
   Fetcher::Connection connection_ = Fetcher::Connection::kIdleOrNew;
   std::shared_ptr<FetchCall> call_;
   FetchResult result_;
+  // The application has seen something, so the read cannot begin again.
+  bool has_visited_ = false;
+  bool has_gap_ = false;
 };
 
 }  // namespace belfry::client

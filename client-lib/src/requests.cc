@@ -23,6 +23,10 @@ CancelFunction Requests::AskCancellably(std::string_view topic, std::string_view
   return Queued([this, id] { Finish(*id, MakeError(ErrorCode::kCancelled)); });
 }
 
+void Requests::WhenIdle(std::function<void()> done) {
+  Run([this, done = std::move(done)] { open_.empty() ? done() : when_idle_.push_back(done); });
+}
+
 void Requests::Begin(Request asked, std::shared_ptr<std::string> chosen_id) {
   asked.ends = DeadlineAfter(std::chrono::steady_clock::now(), asked.options.timeout);
   Run([this, asked = std::move(asked), chosen_id = std::move(chosen_id)]() mutable {
@@ -131,6 +135,8 @@ void Requests::Finish(const std::string& id, Error error) {
   core_.CancelAlarm(request.deadline);
   if (request.replies.ok()) request.replies.error = std::move(error);
   request.done(std::move(request.replies));
+  if (!open_.empty()) return;
+  for (const auto& done : std::exchange(when_idle_, {})) done();
 }
 
 }  // namespace belfry::client

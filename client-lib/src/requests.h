@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "belfry/fetch.h"
 #include "belfry/publish.h"
@@ -36,6 +37,8 @@ class Requests final : public LibraryPart {
   // The same; the function ends the request with kCancelled.
   CancelFunction AskCancellably(std::string_view topic, std::string_view payload,
                                 const RequestOptions& options, Done done);
+  // Calls `done` once no request is open.
+  void WhenIdle(std::function<void()> done);
 
  private:
   struct Request {
@@ -67,6 +70,7 @@ class Requests final : public LibraryPart {
   // Ids that wait for the mailbox or for a session, in their order.
   std::deque<std::string> unsent_;
   bool awaits_session_ = false;
+  std::vector<std::function<void()>> when_idle_;
   // Random bytes for the next ids: a client that has seen one request cannot answer others.
   std::string random_;
 };

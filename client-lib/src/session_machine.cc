@@ -220,6 +220,7 @@ std::optional<bool> SessionMachine::OnWelcome(const v1::Welcome& welcome, Instan
   if (phase_ != Phase::kOpening) return std::nullopt;
   phase_ = Phase::kLive;
   ++connects_;
+  has_failed_ = false;
   silent_attempts_ = 0;
   live_since_ = last_heard_ = now;
   heartbeat_ =
@@ -333,6 +334,7 @@ void SessionMachine::OnNonsense(std::string_view what, SessionEffects* effects) 
 
 void SessionMachine::OnClosed(Error reason, Instant now, SessionEffects* effects) {
   const bool moved = moving_;
+  has_failed_ = !live_since_;
   // Only the same node can resume the session.
   if (live_since_ && !moved) endpoints_.Prefer(SameNode());
   retry_at_ = NextTry(now, moved);

@@ -80,6 +80,8 @@ class SessionMachine {
   bool taking() const { return !draining_ && !closing_; }
   // The attempt under way was welcomed, and has not reported OnClosed.
   bool in_session() const { return live_since_.has_value(); }
+  // It is in a session, or no attempt to begin the next one has failed yet.
+  bool may_send_soon() const { return !closing_ && !has_failed_; }
   // Of the attempt under way, or the last.
   const std::string& endpoint() const { return endpoint_.name; }
   // Closed, and no transport is left.
@@ -176,6 +178,7 @@ class SessionMachine {
   bool closing_ = false;
   bool draining_ = false;
   uint64_t connects_ = 0;
+  bool has_failed_ = false;
   // kWaiting: when to try.
   Instant retry_at_;
   // Since when there has been no session, but for attempts.

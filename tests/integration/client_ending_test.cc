@@ -8,6 +8,7 @@
 #include <future>
 #include <mutex>
 
+#include "belfry/direct_calls.h"
 #include "tests/integration/client_fixture.h"
 #include "tests/support/tcp_proxy.h"
 
@@ -60,6 +61,62 @@ TEST_F(ClientEnding, TheDestructorSendsWhatWasAccepted) {
     for (int i = 0; i < 50; ++i) client->Publish("events", "left", {}, nullptr);
   }
   EXPECT_TRUE(WaitFor([&] { return arrived == 500; })) << arrived;
+}
+
+TEST_F(ClientEnding, TheDestructorWaitsForTheFirstConnection) {
+  auto client = Client::Create({.endpoints = {"127.0.0.1:" + std::to_string(grpc_port())}});
+  auto result = client->Publish("events", "left");
+  client.reset();
+  EXPECT_TRUE(result.get().ok());
+}
+
+TEST_F(ClientEnding, DrainWaitsForReplies) {
+  const auto server = Connected();
+  const auto client = Connected();
+  std::promise<void> asked;
+  Subscription serving = server->Serve(Literal("price"), [&](const Message&) {
+    asked.set_value();
+    // Drain has begun once it refuses subscriptions.
+    WaitFor(
+        [&] { return !client->Subscribe(Literal("t"), [](auto&) {}).WaitUntilConfirmed(kAmple); });
+    for (int i = 0; i < 50; ++i) server->PublishAndWait("t", "time for a close");
+    return std::string("7");
+  });
+  ASSERT_TRUE(serving.WaitUntilConfirmed(kAmple));
+  auto reply = client->Request("price", "", {.timeout = kAmple});
+  asked.get_future().wait();
+  EXPECT_TRUE(client->Drain(kAmple));
+  EXPECT_TRUE(reply.get().ok());
+}
+
+TEST_F(ClientEnding, ADrainInTheBackgroundOutwaitsABusyExecutor) {
+  const auto executor = std::make_shared<IdleExecutor>();
+  const auto client = Connected({.executor = executor});
+  int handled = 0;
+  Subscription scores = client->Subscribe(Literal("scores"), [&](const Message&) { ++handled; });
+  Receive(*client, scores, 3);
+  std::promise<bool> drained;
+  std::future<bool> result = drained.get_future();
+  DirectCalls(*client).Drain(kAmple, HandOver::kNo, [&](bool ok) { drained.set_value(ok); });
+  // Another client's destructor finds the executor stalled meanwhile.
+  Connected({.on_state = [](const StateChange&) {}, .executor = executor}).reset();
+  Connected({.on_state = [](const StateChange&) {}, .executor = executor}).reset();
+  ASSERT_TRUE(WaitFor([&] {
+    executor->RunAll();
+    return result.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  }));
+  EXPECT_TRUE(result.get());
+  EXPECT_EQ(handled, 3);
+}
+
+TEST_F(ClientEnding, TheDestructorWaitsForADrainInTheBackground) {
+  for (int round = 0; round < 20; ++round) {
+    std::atomic<bool> is_done{false};
+    auto client = Connected();
+    DirectCalls(*client).Drain(kAmple, HandOver::kNo, [&](bool) { is_done = true; });
+    client.reset();
+    ASSERT_TRUE(is_done);
+  }
 }
 
 TEST_F(ClientEnding, TheDestructorGivesUpOnASilentBrokerAndAnIdleExecutor) {

@@ -98,8 +98,8 @@ class BELFRY_API Client {
   // The same for a broker that has users. An empty Login: as without. While the broker refuses it,
   // it is tried again every few seconds (reconnect_backoff_max).
   static std::unique_ptr<Client> Create(ClientOptions options, Login login, Error* error = nullptr);
-  // Closes the client, after at most 2 s in which a connected client sends the publishes that it
-  // has accepted. Then it waits for callbacks that are running, and for those that are due while
+  // Closes the client, after at most 2 s in which it sends the publishes that it has accepted, unless
+  // an attempt to connect has failed. Then it waits for callbacks that are running, and for those that are due while
   // their executor makes progress (executor.h). Inside a callback of this client, or of another on
   // the same executor, it waits for none: they may still come after it.
   ~Client();

@@ -200,6 +200,18 @@ TEST_F(HistoryReaderTest, ABreakInTheMiddleSaysWhereToGoOn) {
   EXPECT_EQ(result.next, (Position{7, 2}));
 }
 
+TEST_F(HistoryReaderTest, AKeysEntryCountsAlthoughTheConnectionClosesBehindIt) {
+  fetcher_->calls = {{Batch(3, 4), End(MakeError(ErrorCode::kConnectionLost))}};
+  EXPECT_TRUE(Fetch({.start = Start::State(), .keys = {""}}).ok());
+  EXPECT_EQ(offsets_.size(), 1u);
+}
+
+TEST_F(HistoryReaderTest, ABreakAfterAnEmptyAnswerIsAskedElsewhere) {
+  fetcher_->calls = {{Batch(3, 3), End(MakeError(ErrorCode::kConnectionLost))}, {Batch(3, 3)}};
+  EXPECT_TRUE(Fetch().ok());
+  EXPECT_EQ(fetcher_->asked.size(), 2u);
+}
+
 TEST_F(HistoryReaderTest, WhatTheBrokerRefusesIsNotAskedElsewhere) {
   fetcher_->calls = {{End(Error{Error::kNoReplay, "none", false, 0})}};
   EXPECT_EQ(Fetch().error.code, Error::kNoReplay);

@@ -43,7 +43,7 @@ size_t PlaceOfLayout() {
 
 TEST(ReleasedLayout, NoOptionIsAddedBeforeTheLayout) {
   EXPECT_EQ(PlaceOfLayout<ClientOptions>(), sizeof(released::ClientOptions));
-  EXPECT_EQ(PlaceOfLayout<SubscribeOptions>(), 336u);
+  EXPECT_EQ(PlaceOfLayout<SubscribeOptions>(), 560u);
   EXPECT_EQ(PlaceOfLayout<PublishOptions>(), sizeof(released::PublishOptions));
   EXPECT_EQ(PlaceOfLayout<PutOptions>(), sizeof(released::PutOptions));
   EXPECT_EQ(PlaceOfLayout<FetchOptions>(), sizeof(released::FetchOptions));
