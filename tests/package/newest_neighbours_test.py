@@ -4,6 +4,7 @@
 
 usage: newest_neighbours_test.py BUILD     BUILD: a build folder, as build/release
 """
+import os
 import sys
 import sysconfig
 import unittest
@@ -29,6 +30,7 @@ class NewestNeighbours(ProgramCase):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        os.environ["BELFRY_WERROR"] = "OFF"  # Newer libraries deprecate what Debian's still need.
         cls.newest = conda_forge.install("neighbours", "gcc", "gxx", "libprotobuf>=7", "asio", "fmt", "openssl")
         multiarch = sysconfig.get_config_var("MULTIARCH")
         cls.flags = ["--sysroot=/", f"-B/usr/lib/{multiarch}", f"-idirafter/usr/include/{multiarch}"]
