@@ -3,14 +3,14 @@
 machine, on loopback, in alternating rounds. Publisher and subscriber are separate processes, and client CPU counts only
 the process that a scenario measures. bench/README.md explains the method."""
 import json
-import pathlib
 from collections.abc import Sequence
 from typing import Any
 
+import bench_restart
 from bench_common import ROOT, add_seconds, bench_parser, first_line, number, read_options, server_version
-from bench_comparison import Comparison, compare
+from bench_comparison import ComparisonAndMore, compare
 from bench_scenarios import PAYLOAD_BYTES, Result, Scenario
-from bench_servers import Servers, find
+from bench_servers import find
 from programs import answer_of
 
 PROGRAMS = ("belfryd",)
@@ -35,28 +35,39 @@ SCENARIOS = {each.name: each for each in (
     Scenario("memory", "a subscriber after 10 million messages (--messages); one round", 1, None,
              ("memory_mib", "memory_growth")),
 )}
+ALONE = {"restart": "live subscribers while the three nodes of a cluster are restarted in turn"}
 
 
 def parse_options(arguments: Sequence[str]) -> Any:
-    names = {name: each.about for name, each in SCENARIOS.items()}
+    names = {**{name: each.about for name, each in SCENARIOS.items()}, **ALONE}
     parser = bench_parser("node", __doc__, names, "\nExample:\n  ./dev bench node callback --rounds 3", PROGRAMS)
     add_seconds(parser, 3, ", after a warm-up of at most 1")
     parser.add_argument("--messages", type=number(int, 1000, 10**10), default=10_000_000, metavar="N",
                         help="memory: number of messages (%(default)s)")
+    parser.add_argument("--subscribers", type=number(int, 1, 50_000), default=12, metavar="N",
+                        help="restart: number of subscribers, each with a connection (%(default)s)")
     return read_options(parser, names, arguments)
 
 
-class NodeBench(Comparison):
+class NodeBench(ComparisonAndMore):
     kind = "node"
     scenarios = SCENARIOS
     labels = LABELS
     programs = PROGRAMS
     packages = (LOAD / "node_modules", CLIENT / "dist/index.js")
+    alone = ALONE
 
-    def __init__(self, options: Any, servers: Servers, folder: pathlib.Path) -> None:
-        super().__init__(options, servers, folder)
-        self.found = {"belfry": servers.belfry("belfry", options.bin), "ioredis": servers.redis(),
-                      "nats.js": servers.nats()}
+    def start(self) -> dict[str, Any]:
+        return {"belfry": self.servers.belfry("belfry", self.options.bin), "ioredis": self.servers.redis(),
+                "nats.js": self.servers.nats()}
+
+    def restart(self) -> list[str]:
+        lines = [f"restart: {ALONE['restart']}"]
+        for system in SYSTEMS:
+            result = bench_restart.run(system, self.servers, self.options.bin, self.options.subscribers)
+            self.out(result)
+            lines.append(bench_restart.describe(LABELS[system], result))
+        return lines
 
     def run(self, system: str, scenario: Scenario) -> Result:
         server = self.found[system]

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/cluster/move_receiver.h"
 #include "broker/cluster/wire/control_frame.h"
 #include "broker/core/node/mutant.h"
 
@@ -85,6 +86,7 @@ Status Mesh::Calling::OnControl(const peer::v1::ControlFrame& frame) {
   if (frame.has_hello()) return OnHello(frame.hello());
   if (frame.has_counts_question()) {
     counts_asked_ = frame.counts_question().number();
+    mesh_.node_.cut.RaiseTo(frame.counts_question().cut());
     mesh_.GatherCounts();
   }
   if (frame.has_service()) mesh_.OnService(node_id_, frame.service());
@@ -126,6 +128,7 @@ void Mesh::Calling::BeginLink(const peer::v1::Hello& hello) {
   // It has found its last connection dead, and we have not yet.
   if (peer.calling != nullptr) peer.calling->End(Unavailable("replaced by a newer connection"));
   peer_ = &peer;
+  ++mesh_.links_begun_;
   peer.calling = this;
   connection_id_ = hello.connection_id();
   compresses_ = mesh_.Compresses(hello.self().service());
@@ -221,14 +224,18 @@ Status Mesh::Calling::OnLook(std::string_view message) {
     return InvalidArgument("the peer requested a service that this node does not offer");
   }
   if (answers_to_ == nullptr) answers_to_ = std::make_shared<PeerConnection*>(connection_.get());
-  mesh_.answer_look_(
-      question, [id = question.id(), to = std::weak_ptr(answers_to_)](peer::v1::LookAnswer answer) {
-        const auto connection = to.lock();
-        if (connection == nullptr) return;
-        answer.set_id(id);
-        const std::string bytes = answer.SerializeAsString();
-        (*connection)->StartMessage(PeerStream::kLooks, bytes.size()).Append(bytes);
-      });
+  mesh_.node_.cut.RaiseTo(question.cut());
+  Reply reply = [&cut = mesh_.node_.cut, id = question.id(),
+                 to = std::weak_ptr(answers_to_)](peer::v1::LookAnswer answer) {
+    const auto connection = to.lock();
+    if (connection == nullptr) return;
+    answer.set_id(id);
+    answer.set_cut(cut.Get());
+    const std::string bytes = answer.SerializeAsString();
+    (*connection)->StartMessage(PeerStream::kLooks, bytes.size()).Append(bytes);
+  };
+  if (question.has_move()) return mesh_.move_receiver_->Answer(question.move(), std::move(reply));
+  mesh_.answer_look_(question, std::move(reply));
   return {};
 }
 

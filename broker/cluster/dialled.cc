@@ -164,8 +164,13 @@ bool Mesh::Dialled::LooksAt(std::string_view node_id) const {
 }
 
 void Mesh::Dialled::Look(peer::v1::LookQuestion question, Looks::Done done) {
+  core::CutNumber& cut = mesh_.node_.cut;
+  question.set_cut(cut.Get());
   mesh_.looks_.Ask(dial_.node_id, *connection_, std::move(question), mesh_.clock_.Now(),
-                   std::move(done));
+                   [&cut, done = std::move(done)](const peer::v1::LookAnswer* answer) {
+                     if (answer != nullptr) cut.RaiseTo(answer->cut());
+                     done(answer);
+                   });
 }
 
 void Mesh::Dialled::End(const Status& why) {

@@ -15,10 +15,10 @@ constexpr size_t kKeptCapacity = 4096;
 
 }  // namespace
 
-void LinkQueue::Push(Ref<const core::Record> record, uint64_t interest_version) {
+void LinkQueue::Push(Ref<const core::Record> record, uint64_t interest_version, core::Cut cut) {
   ++records_in_;
   waiting_bytes_ += record->memory_bytes();
-  waiting_.push_back({std::move(record), interest_version, nullptr});
+  waiting_.push_back({std::move(record), interest_version, nullptr, cut});
   while (waiting_bytes_ > queue_bytes_ && waiting_.size() > 1) LoseOldest();
 }
 
@@ -137,8 +137,8 @@ bool LinkQueue::SendNext() {
   return true;
 }
 
-// A gap comes first in its frame; all in a frame was matched by one version of the peer's interest;
-// and a frame is as large as a Deliver at most, unless one record is larger.
+// A gap comes first in its frame; all in a frame has one stamp, and was matched by one version of
+// the peer's interest; and a frame is as large as a Deliver at most, unless one record is larger.
 bool LinkQueue::SendFrame(PeerWriter& to) {
   OutgoingRecords frame;
   size_t bytes = 0;
@@ -151,13 +151,15 @@ bool LinkQueue::SendFrame(PeerWriter& to) {
       frame.first_sequence = next_sequence_ - sent_.size() + given_;
       frame.interest_version = item.interest_version;
     } else if (item.gap || item.interest_version != frame.interest_version ||
-               (!frame_.empty() && bytes + size > core::kFrameRecordBytesMax)) {
+               (!frame_.empty() &&
+                (item.cut != frame.cut || bytes + size > core::kFrameRecordBytesMax))) {
       break;
     }
     if (item.gap) {
       frame.gap = item.gap.get();
     } else {
       bytes += size;
+      frame.cut = item.cut;
       frame_.push_back(item.record);
     }
     ++given_;

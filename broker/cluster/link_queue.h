@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "broker/cluster/wire/peer_connection.h"
+#include "broker/core/message/cut.h"
 #include "broker/core/message/gap.h"
 #include "broker/core/message/record.h"
 #include "common/ring_queue.h"
@@ -31,7 +32,7 @@ class LinkQueue {
       : queue_bytes_(queue_bytes), window_bytes_(window_bytes) {}
 
   // `interest_version`: of the peer's interest, by which the record was matched.
-  void Push(Ref<const core::Record> record, uint64_t interest_version);
+  void Push(Ref<const core::Record> record, uint64_t interest_version, core::Cut cut = 0);
   // The same for a gap that belongs behind the records that wait.
   void Push(const core::Gap& gap, uint64_t interest_version);
   // Something is lost here that never came in; it concerns who is in that version of the peer's
@@ -64,6 +65,8 @@ class LinkQueue {
   bool HasDone(uint64_t records) const {
     return sent_.size() + waiting_.size() + records <= records_in_ || empty();
   }
+  // Some were lost, and the gap for them is yet to be sent.
+  bool owes_gap() const { return !lost_here_.empty(); }
   size_t waiting() const { return waiting_.size(); }
   size_t waiting_bytes() const { return waiting_bytes_; }
   size_t unacknowledged() const { return sent_.size(); }
@@ -78,6 +81,7 @@ class LinkQueue {
     // Of a gap: the last version by which something in it was matched.
     uint64_t interest_version = 0;
     std::unique_ptr<core::Gap> gap;
+    core::Cut cut = 0;
   };
 
   void LoseOldest();

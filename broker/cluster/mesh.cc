@@ -8,6 +8,8 @@
 
 #include "broker/cluster/calling.h"
 #include "broker/cluster/dialled.h"
+#include "broker/cluster/move_receiver.h"
+#include "broker/cluster/move_sender.h"
 #include "broker/core/node/mutant.h"
 #include "broker/core/node_news.h"
 #include "common/check.h"
@@ -39,6 +41,8 @@ Mesh::Mesh(core::Broker& broker, PeerDialer& dialer, const Clock& clock,
       started_(clock.Now()),
       membership_(std::move(membership)),
       slots_(membership_.options().peers_max),
+      move_sender_(std::make_unique<MoveSender>(*this, clock)),
+      move_receiver_(std::make_unique<MoveReceiver>(*this)),
       feed_(node_.interest),
       is_quiet_(node_.is_quiet) {
   node_.interest.JoinCluster([this] {
@@ -161,7 +165,10 @@ void Mesh::UpdateReading() {
 
 void Mesh::Send(core::DestinationId peer, std::span<core::RoutedParcel> records) {
   Peer* const to = slots_[peer - node_.interest.reactors()];
-  if (to != nullptr) to->sending.Send(records);
+  if (to != nullptr) return to->sending.Send(records);
+  for (const core::RoutedParcel& routed : records) {
+    if (routed.marker) routed.marker->Arrive();
+  }
 }
 
 // Links give up their part of what the node has too much, as reactors do (Broker::ShedMemory): the
@@ -223,7 +230,8 @@ void Mesh::AskCounts(std::function<void()> done) { asking_.push_back(std::move(d
 void Mesh::AskPeers() {
   if (!asking_.empty()) {
     const uint64_t number = ++last_question_;
-    for (const auto& [node_id, peer] : peers_) peer->sending.AskCounts(number);
+    const core::Cut cut = core::Mutated(core::Mutant::kNextLeaderLacksCut) ? 0 : node_.cut.Get();
+    for (const auto& [node_id, peer] : peers_) peer->sending.AskCounts(number, cut);
     questions_.push_back({number, clock_.Now() + kCountsPatience, std::exchange(asking_, {})});
   }
   while (!questions_.empty()) {
@@ -289,6 +297,8 @@ void Mesh::EndTurn() {
   for (const auto& connection : calling_) connection->EndTurn();
   AskPeers();
   TellArrivals();
+  if (!waits_.empty()) EndWaits();
+  move_sender_->EndTurn();
   FillTrunks();
   for (const auto& [node_id, peer] : peers_) peer->sending.EndTurn(node_.known_interest.relayed());
   if (logs_ != nullptr) logs_->EndTurn();
@@ -318,6 +328,7 @@ void Mesh::Tick() {
   for (const auto& connection : calling_) connection->Tick(now);
   if (logs_ != nullptr) logs_->Tick(now);
   looks_.Tick(now);
+  if (options_.moves_sessions) move_sender_->Tick();
   AskSilentLogs(now);
   ForgetGone();
   Dial();
@@ -396,6 +407,7 @@ peer::v1::ControlFrame Mesh::ServiceNews() const {
 void Mesh::SetService(peer::v1::Service service) {
   service.set_logs(ready_);
   service.set_looks(answer_look_ != nullptr);
+  service.set_moves_sessions(options_.moves_sessions && service.looks());
   service.set_values(true);
   service.set_glob_rules(true);
   service.set_socket_counts(true);

@@ -53,6 +53,9 @@
 
 namespace belfry::cluster {
 
+class MoveReceiver;
+class MoveSender;
+
 class Mesh final : private core::Intake {
  public:
   // `broker` is that of reactor 0. Before the node's first subscription.
@@ -97,6 +100,26 @@ class Mesh final : private core::Intake {
   using Reply = std::function<void(peer::v1::LookAnswer answer)>;
   using AnswerLook = std::function<void(const peer::v1::LookQuestion& question, Reply reply)>;
   void AnswerLooksBy(AnswerLook answer) { answer_look_ = std::move(answer); }
+
+  // For sessions that move (mesh_moves.cc).
+  // The peers that are linked in both directions, and a digest of them and this node. None: some
+  // other peer is not known to be gone, so it may route records that a cut would miss.
+  struct Roster {
+    std::vector<const Member*> peers;
+    uint64_t digest = 0;
+  };
+  std::optional<Roster> roster() const;
+  // Counts the connections over which peers have begun to send.
+  uint64_t links_begun() const { return links_begun_; }
+  // See core::AwaitRouted.
+  void AwaitRouted(std::function<void()> done);
+  // Calls `done` with true when these nodes have all that this node has routed so far, or with false
+  // if that is in doubt. One of them may be this node.
+  void AwaitReceipt(std::vector<std::string> node_ids, std::function<void(bool)> done);
+  // Calls `done` when the peers have this node's present counts of subscribers, or do not answer.
+  void SpreadCounts(std::function<void()> done);
+  // What another node does has changed.
+  void OnService(const std::string& node_id, const peer::v1::Service& service);
 
   // An operator has replaced this node: if it is away, nobody waits for it any more, as after its
   // planned stop.
@@ -160,8 +183,6 @@ class Mesh final : private core::Intake {
   };
 
   void OnIntake(bool) override { UpdateReading(); }
-  // What another node does has changed.
-  void OnService(const std::string& node_id, const peer::v1::Service& service);
   Peer& PeerOf(const std::string& node_id);
   // Its process is gone, and no connection of it is left: new subscriptions need not wait for it.
   void OnNobodyThere(const std::string& node_id);
@@ -178,6 +199,7 @@ class Mesh final : private core::Intake {
   void GatherCounts();
   void AskPeers();
   void TellArrivals();
+  void EndWaits();
   // Subscribers of peers that are away are not counted.
   void UpdateAway();
   void GatherInterest();
@@ -240,6 +262,11 @@ class Mesh final : private core::Intake {
   };
   std::vector<std::function<void()>> asking_arrival_;
   std::deque<Arrival> arrivals_;
+  // Each returns true once it has called back.
+  std::vector<std::function<bool()>> waits_;
+  uint64_t links_begun_ = 0;
+  std::unique_ptr<MoveSender> move_sender_;
+  std::unique_ptr<MoveReceiver> move_receiver_;
   InterestFeed feed_;
   bool is_quiet_;
   uint64_t joined_through_ = 0;

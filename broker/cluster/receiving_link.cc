@@ -133,12 +133,18 @@ Status ReceivingLink::OnTrunkRecords(std::string_view bytes, Instant now) {
 
 Status ReceivingLink::TakeFrame(Instant now) {
   if (debt_ && frame_.interest_version() >= debt_->version) OnRouting(now);
+  // A frozen peer reads the interest that waited in its last connection before it sees that close.
+  if (debt_ && debt_->missed && frame_.interest_version() > std::max(debt_->known, debt_->told)) {
+    debt_->told = frame_.interest_version();
+    TellUnknownLoss(debt_->known);
+  }
 
   uint64_t sequence = frame_.first_sequence();
   if (sequence > received_through_ + 1) {
     return InvalidArgument(fmt::format("records {} to {} on a peer's link did not arrive",
                                        received_through_ + 1, sequence - 1));
   }
+  broker_.node().cut.RaiseTo(frame_.cut());
   // What has come before is passed over.
   if (frame_.gap() && sequence++ > received_through_) {
     broker_.LoseFromPeer(*frame_.gap(), /*known_through=*/0, frame_.interest_version());
@@ -168,9 +174,9 @@ Status ReceivingLink::Receive(std::string_view bytes, const core::Position& posi
       core::Record::Copy(bytes, {.budget = &broker_.node().memory, .timer = timer.get()});
   if (!record) return InvalidArgument("a record from a peer is not a valid message");
   record->Place(position);
-  broker_.ReceiveFromPeer(record, version);
+  broker_.ReceiveFromPeer(record, version, frame_.cut());
   if (core::Mutated(core::Mutant::kForwardedTwice)) {
-    broker_.ReceiveFromPeer(record, version);
+    broker_.ReceiveFromPeer(record, version, frame_.cut());
   }
   ++received_through_;
   ++received_;

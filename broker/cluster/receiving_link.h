@@ -16,8 +16,9 @@
 //
 // A Gap for a subscription that the peer does not route for yet would come too early: it would
 // stand before the last message that is lost. Nor does such a subscription get records of the peer
-// before. For the same reason, lanes that have been told of a peer's absence get a second Gap when
-// it returns, leaves, or its process is found gone.
+// before; if the peer has learnt of only some, a first Gap precedes their records. For the same
+// reason, lanes that have been told of a peer's absence get a second Gap when it returns, leaves, or
+// its process is found gone.
 //
 // A peer announces its first publish before it acknowledges that (Service.quiet). So it has
 // published nothing if its connection ends in order without that news, and its process is then
@@ -84,6 +85,10 @@ class ReceivingLink {
   void OnIncarnation(uint64_t incarnation, uint64_t joined, Instant now);
 
   LinkState state() const { return state_; }
+  // The peer's process has ended or was never here, and no gap is due for it.
+  bool is_gone() const {
+    return connection_ == nullptr && settled_ && !may_publish_unheard_ && !debt_;
+  }
   // New subscriptions wait until the peer knows them: it is there, or was a moment ago.
   bool awaited() const { return awaited_; }
   uint64_t acknowledged() const { return acknowledged_; }
@@ -107,6 +112,8 @@ class ReceivingLink {
     uint64_t version = 0;
     // There are subscriptions that have missed something.
     bool missed = false;
+    // Those up to this version have had a gap, ahead of a record for them.
+    uint64_t told = 0;
   };
 
   void SetState(LinkState state, Instant now);

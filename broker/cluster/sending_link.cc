@@ -107,7 +107,9 @@ void SendingLink::OnGoodbye(Instant now) {
 void SendingLink::Send(std::span<core::RoutedParcel> records) {
   for (core::RoutedParcel& routed : records) {
     const std::optional<uint64_t> version = interest_.VersionOf(routed.interest_version);
-    if (routed.loss) {
+    if (routed.marker) {
+      routed.marker->Arrive();
+    } else if (routed.loss) {
       if (version != 0) queue_.Push(routed.loss->gap, version.value_or(interest_.applied()));
     } else if (!version) {
       core::Gap gap{core::GapCause::kPeerLink};
@@ -115,17 +117,18 @@ void SendingLink::Send(std::span<core::RoutedParcel> records) {
       queue_.Lose(gap, interest_.applied());
     } else if (*version != 0) {
       core::ForEachRecord({&routed.parcel, 1}, [&](const core::Record& record) {
-        queue_.Push(Ref<const core::Record>::Share(record), *version);
+        queue_.Push(Ref<const core::Record>::Share(record), *version, routed.cut);
       });
     }
   }
 }
 
-void SendingLink::AskCounts(uint64_t question) {
+void SendingLink::AskCounts(uint64_t question, core::Cut cut) {
   if (!up()) return;
   counts_asked_ = question;
   peer::v1::ControlFrame frame;
   frame.mutable_counts_question()->set_number(question);
+  frame.mutable_counts_question()->set_cut(cut);
   WriteControlFrame(*connection_, frame);
 }
 

@@ -68,7 +68,7 @@ class SendingLink {
   uint64_t connection_id() const { return connection_id_; }
 
   // The peer is to tell all its counts now. Numbers rise.
-  void AskCounts(uint64_t question);
+  void AskCounts(uint64_t question, core::Cut cut = 0);
   void OnCountsTold(uint64_t question) { counts_told_ = question; }
   // Nothing is to be had of the peer that would answer that question better.
   bool HasAnswered(uint64_t question) const {
@@ -81,6 +81,14 @@ class SendingLink {
   uint64_t records() const { return queue_.records_in(); }
   bool HasArrived(uint64_t records) const {
     return connection_ == nullptr || queue_.HasDone(records);
+  }
+
+  // The same for a cut, where silence is no proof. `lost`: lost() when `records` was read.
+  enum class Receipt : uint8_t { kPending, kComplete, kFailed };
+  uint64_t lost() const { return queue_.records_lost(); }
+  Receipt ReceiptOf(uint64_t records, uint64_t lost) const {
+    if (!up() || lost != queue_.records_lost()) return Receipt::kFailed;
+    return queue_.HasDone(records) && !queue_.owes_gap() ? Receipt::kComplete : Receipt::kPending;
   }
 
   // This node stops: behind what waits the peer gets a Goodbye, and closes the connection.

@@ -13,7 +13,7 @@ belfry_library(belfry_core
           publishing/publish.cc publishing/topic_ledger.cc
           session/leftovers.cc session/live_lane.cc session/memory_shedding.cc session/sent_frames.cc session/session.cc
           session/session_connections.cc session/session_publishes.cc session/session_replay.cc session/sessions.cc
-          session/topic_shares.cc
-          batch_publisher.cc broker.cc commit_dispatcher.cc history.cc node_news.cc
+          session/move_in.cc session/move_out.cc session/outgoing_moves.cc session/standbys.cc session/topic_shares.cc
+          batch_publisher.cc broker.cc commit_dispatcher.cc history.cc node_news.cc routing_fence.cc
   DEPS belfry_common belfry_rights belfry_topic belfry_wire absl::btree absl::flat_hash_map
        absl::flat_hash_set)

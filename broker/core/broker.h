@@ -87,9 +87,13 @@ class Broker {
   // For tests: what was published and received reaches the lanes now, not at the end of the turn.
   void DeliverAll() { router_.DeliverAll(); }
   // From a peer, in its order, for the sessions of this whole node and for nobody else: a record,
-  // with the version of this node's interest table by which the peer has matched it.
-  void ReceiveFromPeer(const Ref<const Record>& record, uint64_t interest_version) {
-    router_.ReceiveFromPeer(record, interest_version);
+  // with the version of this node's interest table by which the peer has matched it, and the peer's stamp.
+  void ReceiveFromPeer(const Ref<const Record>& record, uint64_t interest_version, Cut cut = 0) {
+    router_.ReceiveFromPeer(record, interest_version, cut);
+  }
+  // See AwaitRouted.
+  void SendMarker(const Ref<const Marker>& marker, const DestinationSet& destinations) {
+    router_.SendMarker(marker, destinations);
   }
   // Records that the peer had for this node are lost at this place. See PeerLoss: `gap` with
   // topics, or Gap::OfUnknownCount; then `known_through` may spare older subscriptions.
@@ -120,10 +124,9 @@ class Broker {
     return sessions_.Open(sink, std::move(options), refused);
   }
   // A session of the broker itself. It may subscribe to anything, and is neither listed nor
-  // counted.
+  // counted. It continues the standby that has its client id, if there is one.
   std::unique_ptr<Session> OpenInternal(SessionSink& sink, SessionOptions options) {
-    options.knows_hidden = options.internal = true;
-    return std::make_unique<Session>(sessions_.host(), sink, std::move(options));
+    return sessions_.OpenInternal(sink, std::move(options));
   }
   // The session's connection is gone: it waits for another for the grace, if it can be resumed.
   void Park(std::unique_ptr<Session> session) { sessions_.Park(std::move(session)); }
@@ -135,14 +138,19 @@ class Broker {
   }
   // Ends the session, if it is here, attended or parked. False: it is not.
   bool EndSession(SessionId id, ErrorCode reason) { return sessions_.End(id, reason); }
-  // Asks every session to leave, spread over the window; from then on also each that comes, at
-  // once.
+  // Asks every session to leave, spread over the window. Those of client libraries move to other
+  // nodes if they can.
   void GoAway(ErrorCode reason, Duration window) { sessions_.GoAway(reason, window); }
+  // The same for a session that has come since, at once.
+  void AskToLeave(Session& session) { sessions_.AskToLeave(session); }
   // Nobody is asked any more.
   void Stay() { sessions_.Stay(); }
   ErrorCode leaving() const { return sessions_.leaving(); }
   // Ends every session now: the window is over.
   void EndAllSessions(ErrorCode reason) { sessions_.EndAll(reason); }
+
+  OutgoingMoves& outgoing_moves() { return sessions_.outgoing_moves(); }
+  Standbys& standbys() { return sessions_.standbys(); }
 
   void set_lane_bounds(const LaneBounds& bounds) { sessions_.set_lane_bounds(bounds); }
   // For tests of sessions that have no number.

@@ -19,7 +19,35 @@ void WaitForRoom(Destination& destination) {
   room->get_future().wait();
 }
 
+void OfferMarker(Destination& destination, const Ref<const Marker>& marker) {
+  RoutedParcel routed{.parcel = {}, .marker = marker};
+  if (destination.Offer({&routed, 1}) != 0) return;
+  destination.NotifyWhenRoom([&destination, marker] { OfferMarker(destination, marker); });
+}
+
 }  // namespace
+
+CommitDispatcher::Period::~Period() {
+  if (on_end) on_end();
+}
+
+void CommitDispatcher::SendMarker(Ref<const Marker> marker, DestinationSet destinations) {
+  const auto next = std::make_shared<Period>();
+  std::shared_ptr<Period> last;
+  {
+    const MutexLock lock(mutex_);
+    last = std::exchange(period_, next);
+  }
+  last->next = next;
+  last->on_end = [this, marker = std::move(marker), destinations] {
+    destinations.ForEach([&](DestinationId id) {
+      if (id >= destinations_.size() || destinations_[id] == nullptr) return;
+      marker->Expect();
+      OfferMarker(*destinations_[id], marker);
+    });
+    marker->Arrive();
+  };
+}
 
 void CommitDispatcher::Connect(DestinationId id, Destination& destination) {
   if (destinations_.size() <= id) destinations_.resize(id + size_t{1});
@@ -31,6 +59,11 @@ void CommitDispatcher::OnCommits(std::vector<Commit> commits) {
 }
 
 std::function<void()> CommitDispatcher::BeginCommits(std::vector<Commit> commits) {
+  std::shared_ptr<Period> period;
+  {
+    const MutexLock lock(mutex_);
+    period = period_;
+  }
   auto ways = std::make_shared<std::vector<Way>>(destinations_.size());
   for (Commit& commit : commits) Take(commit, *ways);
   bool all_taken = true;
@@ -44,7 +77,10 @@ std::function<void()> CommitDispatcher::BeginCommits(std::vector<Commit> commits
     });
   }
   if (all_taken) return {};
-  return [this, ways] { Finish(*ways); };
+  return [this, ways, period = std::move(period)]() mutable {
+    Finish(*ways);
+    period.reset();
+  };
 }
 
 void CommitDispatcher::Finish(std::vector<Way>& ways) const {
@@ -64,13 +100,15 @@ void CommitDispatcher::Take(Commit& commit, std::vector<Way>& ways) const {
     // A leader removes expired entries by itself.
     node_.NotePublish();
     const std::string& topic = commit.topic->name();
+    // Before the match, as in Router::Publish.
+    const Cut cut = node_.cut.Get();
     match = node_.interest.Find(topic, TopicHash(topic));
     match.destinations.ForEach([&](DestinationId id) {
       // A peer of a node that shares no logs.
       if (id >= ways.size()) return;
       BELFRY_CHECK(destinations_[id] != nullptr);
       for (const Ref<const Record>& record : commit.records) {
-        ways[id].records.push_back({record, match.version});
+        ways[id].records.push_back({record, match.version, cut});
       }
     });
   }

@@ -12,18 +12,24 @@
 // go on beside it. Ownership: node and destinations outlive it, and it outlives the logs.
 #pragma once
 
+#include <functional>
+#include <memory>
 #include <vector>
 
 #include "broker/core/node/destination.h"
 #include "broker/core/node/node.h"
 #include "broker/core/publishing/append_waiter.h"
 #include "broker/core/replay/message_log.h"
+#include "common/mutex.h"
 
 namespace belfry::core {
 
 class CommitDispatcher final : public CommitListener {
  public:
-  explicit CommitDispatcher(Node& node) : node_(node) {}
+  explicit CommitDispatcher(Node& node) : node_(node) { node_.commits = this; }
+  ~CommitDispatcher() { node_.commits = nullptr; }
+  CommitDispatcher(const CommitDispatcher&) = delete;
+  CommitDispatcher& operator=(const CommitDispatcher&) = delete;
 
   // Before the first commit. It is offered to from the threads of all logs, and calls back on any
   // but theirs.
@@ -31,8 +37,21 @@ class CommitDispatcher final : public CommitListener {
 
   void OnCommits(std::vector<Commit> commits) override;
   std::function<void()> BeginCommits(std::vector<Commit> commits) override;
+  // Sends the marker behind the records of all commits that have begun. Thread-safe; never waits.
+  void SendMarker(Ref<const Marker> marker, DestinationSet destinations);
 
  private:
+  // The commits between two markers share it, until they have handed their records on.
+  struct Period {
+    Period() = default;
+    ~Period();
+    Period(const Period&) = delete;
+    Period& operator=(const Period&) = delete;
+
+    std::function<void()> on_end;
+    // Keeps the periods in order.
+    std::shared_ptr<Period> next;
+  };
   // What one OnCommits has for a destination.
   struct Way {
     std::vector<RoutedParcel> records{};
@@ -46,6 +65,8 @@ class CommitDispatcher final : public CommitListener {
 
   Node& node_;
   std::vector<Destination*> destinations_;
+  Mutex mutex_;
+  std::shared_ptr<Period> period_ BELFRY_GUARDED_BY(mutex_) = std::make_shared<Period>();
 };
 
 }  // namespace belfry::core

@@ -58,6 +58,8 @@ constexpr Duration kCatchUpPatience = std::chrono::minutes(5);
 constexpr char kMoreTime[] = "EXTEND_TIMEOUT_USEC=30000000";
 // How many such looks those have who are told to go at its end.
 constexpr int kEndLooksMax = 25;
+// How long a stop keeps accepting connections for clients that have a standby here.
+constexpr Duration kArrivalTime = std::chrono::milliseconds(500);
 // How long a stop may wait for the store, and then for peers to take what waits for them.
 constexpr Duration kLeaveTime = std::chrono::seconds(3);
 // For the growth of all publishers' windows: so much, and at most a sixteenth of limits.memory.
@@ -444,6 +446,7 @@ Status Application::StartCluster() {
     if (!endpoint.any_interface()) services_.endpoints.Set({endpoint.ToString(), {}});
     return Status();
   }
+  node_.users = &logins_.authenticator().users();
   cluster_ = std::make_unique<peers::ClusterHost>(config_, file_topics_, reactors_, clock_, log_);
   if (const Status status = cluster_->Listen(); !status.ok()) return status;
   if (const Status status =
@@ -884,6 +887,13 @@ void Application::Drain() {
   const Duration window = config_.session.drain_window;
   log_.Info("draining", {{"sessions", meter_.Sum(&BrokerCounters::sessions)}});
   if (cluster_ != nullptr) cluster_->TurnClientsAway();
+  const Instant end = clock_.Now() + window;
+  // If another node stops at the same time, its clients may be on their way here.
+  const Instant arrivals_end = std::min(end, clock_.Now() + kArrivalTime);
+  bool is_asked_twice = false;
+  while (!is_asked_twice && node_.moves.standbys != 0 && clock_.Now() < arrivals_end) {
+    is_asked_twice = Signals::Wait(kDrainLook) == Signals::Event::kStop;
+  }
   grpc_server_->PauseAccepting();
   for (const auto& reactor : reactors_) {
     reactor->reactor().Post([&broker = reactor->broker(), window] {
@@ -893,13 +903,12 @@ void Application::Drain() {
   }
   grpc_server_->Drain();
   for (const auto& listener : listeners_) listener->Drain(window / 2);
-  const Instant end = clock_.Now() + window;
   const auto hand_over = [this] {
     return std::ranges::all_of(listeners_, [](const auto& one) { return one->HandOver(); });
   };
-  while (clock_.Now() < end && (!hand_over() || Connections() != 0)) {
+  while (!is_asked_twice && clock_.Now() < end && (!hand_over() || Connections() != 0 || node_.moves.outgoing != 0)) {
     // Asked twice to stop: whoever asks has waited enough.
-    if (Signals::Wait(kDrainLook) == Signals::Event::kStop) break;
+    is_asked_twice = Signals::Wait(kDrainLook) == Signals::Event::kStop;
   }
   groups_->Pause();
   // Consumer groups move with their shards.

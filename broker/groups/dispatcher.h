@@ -17,7 +17,8 @@
 // with nothing else in flight, so that only the poison message becomes a dead letter.
 //
 // Gaps are delivered at least once too, one batch at a time (dispatcher_gaps.cc).
-// Attempts in flight pass from one dispatcher to the next (dispatcher_attempts.cc).
+// Attempts in flight pass from one dispatcher to the next (dispatcher_attempts.cc), and so do
+// live messages in a planned move (dispatcher_cargo.cc).
 //
 // Threads: Confined to the group's reactor. The dispatcher reads no clock and does no I/O.
 // Ownership: the constructor's arguments outlive the dispatcher.
@@ -99,6 +100,11 @@ class Dispatcher {
   void StoreAttempts(bool moves);
   // Returns a request for each worker that makes it known to the next dispatcher.
   std::vector<v1::GroupRequest> IntroduceWorkers() const;
+  // Returns the workers and the unacknowledged live messages as a peer::v1::GroupCargo, for the
+  // next dispatcher's Unpack. Returns "" if they are too many; the workers then get a gap.
+  std::string PackLiveMessages(Instant now) const;
+  // Call before the first Add.
+  void UnpackLiveMessages(std::string_view cargo, core::MemoryBudget& memory, Instant now);
 
   // Readers pass messages and gaps in log order, and pause while wants_messages() is false. Add
   // ignores a message that is already acknowledged.
@@ -151,6 +157,9 @@ class Dispatcher {
   void Describe(Instant now, int64_t now_unix_us, v1::GroupStatus& status) const;
 
  private:
+  // Time for the results and extensions that were held up while the group moved.
+  static constexpr Duration kInheritedGrace = std::chrono::milliseconds(1500);
+
   struct Worker;
   struct Queue;
   // An unacknowledged message and its delivery state.
@@ -316,6 +325,8 @@ class Dispatcher {
 
   // Returns a task that was just added to the worker that has it, if there is one.
   void ResumeAttempt(TaskRef task, Instant now);
+  // Puts a task that has its receipt and times among the worker's messages in flight.
+  void GiveTo(Worker& worker, TaskRef task);
   Worker& HolderOf(const Progress::Attempt& attempt, Instant now);
   // Returns null unless the receipt is inherited, and its message has not been read again.
   Inherited* FindUnread(uint64_t receipt);

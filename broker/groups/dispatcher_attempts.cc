@@ -17,8 +17,6 @@ namespace {
 // Younger attempts are not stored, so that groups with fast handlers write nothing for them.
 constexpr Duration kStoreAttemptAfter = std::chrono::milliseconds(50);
 constexpr Duration kUnlistedMax = std::chrono::seconds(2);
-// Time for the results and extensions that were held up while the group moved.
-constexpr Duration kInheritedGrace = std::chrono::milliseconds(1500);
 
 }  // namespace
 
@@ -136,17 +134,21 @@ void Dispatcher::ResumeAttempt(TaskRef task, Instant now) {
   task->sent_at = std::min(instant(stored->sent_unix_ms), now);
   task->extended_until = std::max(
       {instant(stored->extended_until_unix_ms), inherited->extended_until, now + kInheritedGrace});
+  GiveTo(HolderOf(*stored, now), task);
+  if (inherited->failure) Fail(task, Failure::kReported, *inherited->failure, now);
+}
+
+void Dispatcher::GiveTo(Worker& worker, TaskRef task) {
   // The message was delivered before ordering was turned on.
   if (Key* const key = KeyOf(*task->record); key != nullptr && task->queue == &key->behind)
     ++key->under_way;
 
   // CheckWorker needs the worker's messages in the order of their delivery.
-  Queue& open = HolderOf(*stored, now).open;
+  Queue& open = worker.open;
   Move(task, open);
   auto place = task;
   while (place != open.tasks.begin() && std::prev(place)->sent_at > task->sent_at) --place;
   open.tasks.splice(place, open.tasks, task);
-  if (inherited->failure) Fail(task, Failure::kReported, *inherited->failure, now);
 }
 
 // ---- inventories

@@ -8,6 +8,7 @@
 #include <limits>
 #include <utility>
 
+#include "broker/core/session/outgoing_moves.h"
 #include "broker/groups/dead_letter.h"
 #include "broker/groups/settings.h"
 #include "common/duration.h"
@@ -97,6 +98,24 @@ void Group::Pause() {
   ScheduleStep();
 }
 
+void Group::MoveReader(const std::string& node_id) {
+  if (phase_ == Phase::kRunning && reader_ && reader_->MoveTo(node_id)) reader_target_ = node_id;
+}
+
+void Group::HandOverLiveMessages() {
+  frozen_until_ = broker().now() + kFrozenFor;
+  reader_->set_cargo(dispatcher_->PackLiveMessages(broker().now()));
+  reader_.reset();
+}
+
+void Group::Thaw() {
+  frozen_until_.reset();
+  if (reader_target_.empty()) return;
+  // The shard has stayed. The workers get a gap when they are heard again.
+  broker().outgoing_moves().Revoke(GroupReader::ClientIdOf(name_), reader_target_);
+  Restart();
+}
+
 std::vector<v1::GroupRequest> Group::Freeze() {
   // Live messages are not stored, so they are dispatched for as long as possible.
   if (phase_ >= Phase::kDeleting || (dispatcher_ && context_.rules.IsLive(store_.group().filter())))
@@ -115,6 +134,10 @@ std::vector<v1::GroupRequest> Group::Freeze() {
 
 bool Group::is_saved() const {
   if (ended() || !dispatcher_) return true;
+  if (!reader_target_.empty() &&
+      (reader_ || broker().outgoing_moves().IsUnderWay(GroupReader::ClientIdOf(name_)))) {
+    return false;
+  }
   const bool writes_letters = dispatcher_->has_dead_letters() && dead_letter_error_.empty();
   return !store_.changed() && !store_.writing() && !writes_letters;
 }
@@ -335,6 +358,7 @@ void Group::Restart() {
   constexpr Duration kRejoinTime = std::chrono::seconds(5);
   if (dispatcher_ && dispatcher_->workers() != 0) rejoining_until_ = broker().now() + kRejoinTime;
   reader_.reset();
+  reader_target_.clear();
   retries_.reset();
   picked_.reset();
   // Ids stay below 2^53, which JavaScript counts exactly.
@@ -344,6 +368,7 @@ void Group::Restart() {
   dispatcher_->InheritAttempts(broker().now());
   log_check_.emplace(broker(), *dispatcher_, [this] { ScheduleStep(); });
   reader_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
+  dispatcher_->UnpackLiveMessages(reader_->TakeCargo(), broker().node().memory, broker().now());
 }
 
 bool Group::has_begun() const {
@@ -410,10 +435,11 @@ void Group::Step() {
     if (!ended() && !timer_.active()) timer_.StartOnce(kCheckEvery);
     return;
   }
+  if (reader_ && reader_->is_sent_away()) HandOverLiveMessages();
   if (frozen_until_) {
     // Deadlines wait until the host has passed on the results that it has kept.
     next_check_ = broker().now() + kCheckEvery;
-    if (broker().now() >= *frozen_until_) frozen_until_.reset();
+    if (broker().now() >= *frozen_until_) Thaw();
     if (store_.error().empty()) next_save_ = {};
     if (!timer_.active()) timer_.StartOnce(kCheckEvery);
   }
@@ -463,7 +489,8 @@ void Group::Dispatch(Instant now) {
 
 void Group::UpdateReaders() {
   const v1::StoredGroup& group = store_.group();
-  if (!reader_ && (dispatcher_->workers() != 0 || !context_.rules.IsLive(group.filter()))) {
+  if (!reader_ && reader_target_.empty() &&
+      (dispatcher_->workers() != 0 || !context_.rules.IsLive(group.filter()))) {
     reader_.emplace(broker(), static_cast<GroupReader::Owner&>(*this), name_, store_, *dispatcher_);
   }
   if (!retries_ && RetryReader::IsNeeded(store_)) {
@@ -478,7 +505,7 @@ void Group::UpdateReaders() {
   // Stay subscribed while live messages wait, so that later ones are not lost unnoticed. Requests
   // are exempt, because their senders get an error.
   if (dispatcher_->workers() == 0 && dispatcher_->has_only_requests() &&
-      context_.rules.IsLive(group.filter())) {
+      context_.rules.IsLive(group.filter()) && !reader_->is_moving()) {
     reader_.reset();
   }
 }
@@ -528,7 +555,8 @@ void Group::Tick() {
   NoteLosses();
   const bool holds_too_much = dispatcher_->bytes() > kIdleBytesMax && dispatcher_->messages() > 1 &&
                               dispatcher_->is_replaceable();
-  if (holds_too_much || (reader_ && reader_->state() == GroupReader::State::kRefused)) Restart();
+  const bool is_refused = reader_ && reader_->state() == GroupReader::State::kRefused;
+  if ((holds_too_much || is_refused) && reader_target_.empty()) Restart();
   if (!idle_ || ++ticks_ % kIdleCheckTicks == 0) log_check_->Begin(std::chrono::seconds(1));
   Step();
   if (phase_ == Phase::kRunning && HasTenure()) CountUnused(broker().now());

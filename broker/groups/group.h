@@ -71,6 +71,9 @@ class Group final : public std::enable_shared_from_this<Group>,
   void Tick();
   // Stops dispatching because the node is shutting down. Results are still accepted and stored.
   void Pause();
+  // Before Freeze, if the next node is known: moves the subscription to live topics there. The
+  // group then freezes, and passes its workers and live messages on.
+  void MoveReader(const std::string& node_id);
   // Prepares a planned move: stops dispatching, and stores all attempts in flight. Returns requests
   // that the next node needs. The host keeps them and all later ones from the group while it is
   // frozen. If the tenure lasts, the group thaws by itself.
@@ -138,6 +141,9 @@ class Group final : public std::enable_shared_from_this<Group>,
   void Restart();
   // Starts and stops the readers as needed, and records the commits at which reading began.
   void UpdateReaders();
+  // Ends a reader that has been sent away.
+  void HandOverLiveMessages();
+  void Thaw();
   void Dispatch(Instant now);
   // Returns false if another node may be running the group. Ends the group in a new tenure.
   bool HasTenure();
@@ -177,6 +183,8 @@ class Group final : public std::enable_shared_from_this<Group>,
   std::deque<v1::GroupRequest> waiting_;
   size_t waiting_bytes_ = 0;
   std::optional<Instant> frozen_until_;
+  // The node to which the reader moves or has moved; empty: it stays.
+  std::string reader_target_;
   std::vector<Confirmation> confirmations_;
   // The mailbox of the last replay, retry or discard, to recognize a repeat of that request, and
   // the number of dead letters that the last retry or discard affected.

@@ -217,20 +217,22 @@ bool GroupHost::Pass(v1::GroupRequest& request) {
   return true;
 }
 
-void GroupHost::PrepareMove(Moves moves, std::function<void()> saved) {
-  reactor().Post([this, moves = std::move(moves), saved = std::move(saved)] {
-    constexpr Duration kSavePatience = std::chrono::milliseconds(500);
-    PendingMove pending{{}, broker().now() + kSavePatience, saved};
-    for (const auto& [name, group] : groups_) {
-      if (!moves(GroupStateTopic(name))) continue;
-      for (v1::GroupRequest& request : group->Freeze())
-        held_.Add(std::move(request), broker().now());
-      pending.groups.push_back(group);
-    }
-    if (pending.groups.empty()) return saved();
-    pending_moves_.push_back(std::move(pending));
-    FollowMovesSoon();
-  });
+void GroupHost::PrepareMove(Moves moves, std::string next_node, std::function<void()> saved) {
+  reactor().Post(
+      [this, moves = std::move(moves), next_node = std::move(next_node), saved = std::move(saved)] {
+        constexpr Duration kSavePatience = std::chrono::milliseconds(500);
+        PendingMove pending{{}, broker().now() + kSavePatience, saved};
+        for (const auto& [name, group] : groups_) {
+          if (!moves(GroupStateTopic(name))) continue;
+          if (!next_node.empty()) group->MoveReader(next_node);
+          for (v1::GroupRequest& request : group->Freeze())
+            held_.Add(std::move(request), broker().now());
+          pending.groups.push_back(group);
+        }
+        if (pending.groups.empty()) return saved();
+        pending_moves_.push_back(std::move(pending));
+        FollowMovesSoon();
+      });
 }
 
 void GroupHost::FollowMovesSoon() {

@@ -47,7 +47,7 @@ class GroupHost final : public core::GroupRequests, private InternalSink {
 
   ErrorCode Submit(std::string_view encoded, std::string_view user, rights::Guard* guard) override;
   bool is_setting_up() const override { return is_setting_up_; }
-  void PrepareMove(Moves moves, std::function<void()> saved) override;
+  void PrepareMove(Moves moves, std::string next_node, std::function<void()> saved) override;
   // Returns the status of each group on this node as of the last tick, without the workers.
   std::vector<v1::GroupStatus> Statuses() const;
   // Returns the losses of the same groups, and of those that have just left this node.

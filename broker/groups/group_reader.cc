@@ -2,8 +2,10 @@
 #include "broker/groups/group_reader.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
+#include "broker/core/session/outgoing_moves.h"
 #include "common/topic/group_topics.h"
 
 namespace belfry::groups {
@@ -41,14 +43,34 @@ GroupReader::GroupReader(core::Broker& broker, Owner& owner, const std::string& 
       owner_(owner),
       store_(store),
       dispatcher_(dispatcher),
-      session_(broker.OpenInternal(*this, {.client_id = "group " + name})) {
+      session_(broker.OpenInternal(*this, {.client_id = ClientIdOf(name)})) {
   session_->set_read_ahead(ReadAhead());
   session_->SubscribeReplay(0, {FilterKind::kWildcard, store.group().filter()},
                             core::OverflowPolicy::kDropOldest,
                             StartOf(store.group(), store.progress()));
 }
 
+bool GroupReader::MoveTo(const std::string& node_id) {
+  // The transfer of the shard waits no longer.
+  constexpr Duration kPatience = std::chrono::milliseconds(500);
+  const FilterView filter{FilterKind::kWildcard, store_.group().filter()};
+  if (is_moving() || state_ != State::kReading || broker_.node().replay->OnlyReplay(filter)) {
+    return false;
+  }
+  move_ = Move::kUnderWay;
+  session_->set_read_ahead(ReadAhead());
+  broker_.outgoing_moves().Add(*session_, {.latest = broker_.now() + kPatience, .target = node_id});
+  broker_.outgoing_moves().Begin();
+  return true;
+}
+
+void GroupReader::SendGoAway(ErrorCode /*reason*/, uint32_t /*after_ms*/) {
+  move_ = Move::kSentAway;
+  owner_.OnReaderEvent();
+}
+
 core::ReadAhead GroupReader::ReadAhead() const {
+  if (is_moving()) return core::ReadAhead::kNothing;
   if (dispatcher_.in_use()) return core::ReadAhead::kFully;
   return dispatcher_.messages() == 0 ? core::ReadAhead::kLittle : core::ReadAhead::kNothing;
 }

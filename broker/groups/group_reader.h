@@ -6,6 +6,9 @@
 // to know the oldest unacknowledged message, and nothing while the node's groups are over their
 // budget.
 //
+// When the group moves, a reader that can match live topics moves first, as the session of a client
+// would (ADR 0042). The reader at the next node continues its standby.
+//
 // Threads: Confined to the group's reactor. Ownership: the constructor's arguments outlive the
 // reader.
 #pragma once
@@ -13,6 +16,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "belfry/v1/groups.pb.h"
@@ -51,8 +55,24 @@ class GroupReader final : private InternalSink {
   // Counts the messages not yet passed to the dispatcher, in at most `topics_max` topics.
   uint64_t Behind(size_t topics_max) const;
 
+  static std::string ClientIdOf(const std::string& group) { return "group " + group; }
+  // Begins to move the subscription to that node, if it can match live topics. Returns false if
+  // not.
+  bool MoveTo(const std::string& node_id);
+  bool is_moving() const { return move_ != Move::kNone; }
+  // The dispatcher has all live messages that this reader will get, so the reader should end.
+  bool is_sent_away() const { return move_ == Move::kSentAway; }
+  // For the group at the next node; and what the group at the last node has passed on.
+  void set_cargo(std::string cargo) { session_->set_cargo(std::move(cargo)); }
+  std::string TakeCargo() { return session_->TakeCargo(); }
+
  private:
-  bool writable() const override { return !dispatcher_.in_use() || dispatcher_.wants_messages(); }
+  enum class Move : uint8_t { kNone, kUnderWay, kSentAway };
+
+  bool writable() const override {
+    return !dispatcher_.in_use() || dispatcher_.wants_messages() || session_->is_cut_off();
+  }
+  void SendGoAway(ErrorCode reason, uint32_t after_ms) override;
   bool is_full() const override { return dispatcher_.is_over_budget(); }
   void OnRecord(Ref<const core::Record> record) override;
   void SendSubscribeResults(std::span<const core::SubscribeResult> results) override;
@@ -71,6 +91,7 @@ class GroupReader final : private InternalSink {
   GroupStore& store_;
   Dispatcher& dispatcher_;
   State state_ = State::kStarting;
+  Move move_ = Move::kNone;
   ErrorCode trouble_ = ErrorCode::kNone;
   std::vector<core::StorePosition> as_of_;
   std::unique_ptr<core::Session> session_;

@@ -179,6 +179,7 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
     topics_->recovery().Recover(request, std::move(done));
   }
 
+  const core::SessionMoves& moves() const { return reactors_.front()->broker().node().moves; }
   const std::string& node_id() const { return config_.node.id; }
   std::shared_ptr<const View> view() const;
   // What is wrong with its links, for /readyz: none of it keeps clients away.

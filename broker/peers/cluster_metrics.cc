@@ -114,6 +114,20 @@ void AddClusterMetrics(observability::MetricsPage& page, const ClusterHost& host
   gauge("belfry_cluster_interest_lag_seconds",
         "How long this node's new subscriptions have been waiting for the peer's acknowledgement.",
         [](const PeerStatus& peer) { return Seconds(peer.interest_lag); });
+  page.AddCounters(
+      "belfry_session_moves_total",
+      "Sessions that moved between nodes in a drain or a planned stop, and readers of consumer "
+      "groups that moved with their shards. The result is whole, or a gap with its cause. The node "
+      "that a session moves to counts it, if that node can be reached.",
+      [&host] {
+        std::vector<observability::MetricSample> samples;
+        for (size_t i = 0; i < core::kMoveCauses.size(); ++i) {
+          samples.push_back({{{"result", i == 0 ? "whole" : "gap"},
+                              {"cause", std::string(core::kMoveCauses.at(i))}},
+                             static_cast<double>(host.moves().results.at(i))});
+        }
+        return samples;
+      });
   page.AddGauges("belfry_region_nodes",
                  "Known nodes in another region, without those that have stopped as planned.",
                  OfRegions(host, &RegionNodes::known));

@@ -34,7 +34,7 @@ inline reactor::Reactor* ServerOf(std::span<const core::RoutedParcel> records,
   size_t messages = 0;
   size_t bytes = 0;
   for (const core::RoutedParcel& routed : records) {
-    if (routed.loss) return nullptr;
+    if (!routed.parcel) return nullptr;
     messages += routed.messages();
     bytes += routed.parcel.framed_bytes();
     if (messages > kMessagesMax || bytes > kBytesMax) return nullptr;

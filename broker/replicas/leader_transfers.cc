@@ -19,7 +19,7 @@ void LeaderTransfers::Begin(uint32_t group, const std::string& node_id, Instant 
   Transfer& transfer = place->second;
   transfer.node_id = node_id;
   if (is_new) {
-    shards_.SaveConsumerGroups(group, transfer.Enter(Step::kSaving, now));
+    shards_.SaveConsumerGroups(group, node_id, transfer.Enter(Step::kSaving, now));
   } else if (transfer.step == Step::kTransferring && now < transfer.paused_until) {
     shards_.Transfer(group, node_id);
   }

@@ -26,7 +26,8 @@ class LeaderTransfers {
   // Each `done` runs on reactor 0, possibly at once.
   class Shards {
    public:
-    virtual void SaveConsumerGroups(uint32_t group, std::function<void()> done) = 0;
+    virtual void SaveConsumerGroups(uint32_t group, const std::string& node_id,
+                                    std::function<void()> done) = 0;
     // Refuses appends for `time`, or until this node loses the leadership.
     virtual void PauseAppends(uint32_t group, Duration time) = 0;
     virtual bool HasAppendsInFlight(uint32_t group) const = 0;

@@ -124,7 +124,7 @@ bool ReplicaHost::SaveConsumerGroupsFor(const PlacementCache::Rules& next) {
       [now = options_.topics.rules(), next](std::string_view topic) {
         return now->For(topic).settings.replicas != next->For(topic).settings.replicas;
       },
-      [saved = consumer_groups_saved_] { *saved = true; });
+      /*next_node=*/"", [saved = consumer_groups_saved_] { *saved = true; });
   return *consumer_groups_saved_;
 }
 
@@ -561,14 +561,15 @@ void ReplicaHost::BalanceLeaders() {
   }
 }
 
-void ReplicaHost::SaveConsumerGroups(uint32_t group, std::function<void()> done) {
+void ReplicaHost::SaveConsumerGroups(uint32_t group, const std::string& node_id,
+                                     std::function<void()> done) {
   core::GroupRequests* const consumer_groups = mesh_->node().groups;
   if (consumer_groups == nullptr) return done();
   consumer_groups->PrepareMove(
       [group, rules = options_.topics.rules()](std::string_view topic) {
         return ShardMap::PlaceOf(topic, rules->For(topic).settings.replicas) == group;
       },
-      [post = options_.post, done = std::move(done)] { post(done); });
+      node_id, [post = options_.post, done = std::move(done)] { post(done); });
 }
 
 void ReplicaHost::PauseAppends(uint32_t group, Duration time) { arriving_.Pause(group, time); }

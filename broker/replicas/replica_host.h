@@ -167,7 +167,8 @@ class ReplicaHost final : private Places,
   // backup.
   std::string HomeOf(uint32_t place) const;
   void BalanceLeaders();
-  void SaveConsumerGroups(uint32_t group, std::function<void()> done) override;
+  void SaveConsumerGroups(uint32_t group, const std::string& node_id,
+                          std::function<void()> done) override;
   void PauseAppends(uint32_t group, Duration time) override;
   bool HasAppendsInFlight(uint32_t group) const override;
   void AwaitPeers(std::function<void()> done) override;

@@ -9,7 +9,7 @@ import { bin, eventually, freePorts, HOST, root } from '../integration/node/supp
 import { ANY, Ledger } from './ledger.mjs';
 
 const SUBSCRIBERS = ['node', 'python', 'cpp', 'plain'];
-const RECEIVERS = { live: SUBSCRIBERS, stored: SUBSCRIBERS, counted: ['plain'], packet: ['ann', 'ben'], request: ANY, job: ANY, long: ANY };
+const RECEIVERS = { live: SUBSCRIBERS, stored: SUBSCRIBERS, counted: ['plain'], packet: ['ann', 'ben'], request: ANY, call: ANY, job: ANY, long: ANY };
 const SETTINGS = [`listen.redis=${HOST}:0`, `listen.web=${HOST}:0`, 'session.drain_window=4s'];
 // The sizes of the rounds, which repeat.
 const ROUNDS = [10, 10, 500, 10];
@@ -19,34 +19,37 @@ const script = file => [file.endsWith('.py') ? '/usr/bin/python3' : process.exec
 export class Fleet extends Stage {
   #applications = [];
   #ledger;
-  #sessionsMove;
+  #libraries;
 
   /**
    * `layout` says where the applications connect. 'spread': to the storage nodes. 'edge': to a node that no operation touches.
-   * 'moving': the libraries' applications to the storage nodes, without sending requests, and the others to the edge.
+   * 'moving': those with a library to the storage nodes, and the others to the edge.
+   * `libraries`: the folder `client-lib` of a release, which also has its `fleet_app`.
    */
-  async begin(layout = 'spread') {
-    this.#sessionsMove = layout === 'moving';
-    const { live, request, ...others } = RECEIVERS;
-    this.#ledger = new Ledger(this.#sessionsMove ? others : { ...others, live, request });
+  async begin(layout = 'spread', libraries = undefined) {
+    this.#libraries = libraries;
+    // A group on a live topic is interrupted when its replication factor changes.
+    const calls = layout === 'edge' ? '' : 'calls';
+    const { call, ...others } = RECEIVERS;
+    this.#ledger = new Ledger(calls === '' ? others : { ...others, call });
     const storage = await this.cluster(SETTINGS);
     this.nodes = { a: storage[0], b: storage[1], c: storage[2] };
     const edge = layout === 'spread' ? undefined : await this.startNode('edge');
-    const [a, b, c] = storage.map(node => edge ?? node);
+    const [a, b, c] = layout === 'edge' ? [edge, edge, edge] : storage;
+    const plain = edge ?? c;
     const ports = await freePorts(2);
     await Promise.all([
       this.#launch(script('socketio_app.mjs'), 'web1', a.address, HOST, ports[0]),
       this.#launch(script('socketio_app.mjs'), 'web2', b.address, HOST, ports[1]),
     ]);
-    const addresses = (at, service) => (layout === 'moving' ? [storage[at].address, ''] : [[a, b, c][at].address, service]);
     // Workers that create a cluster's first group at the same time can get a notice before they join.
-    await this.#launch(script('library_app.mjs'), 'node', ...addresses(0, 'python'));
+    await this.#launch(script('library_app.mjs'), 'node', a.address, 'python', calls);
     await Promise.all([
       this.#launch(script('browser_app.mjs'), 'ann', `http://${HOST}:${ports[0]}`),
       this.#launch(script('browser_app.mjs'), 'ben', `http://${HOST}:${ports[1]}`),
-      this.#launch(script('library_app.py'), 'python', ...addresses(1, 'cpp')),
-      this.#launch([join(bin, 'fleet_app')], 'cpp', ...addresses(2, 'node')),
-      this.#launch(script('plain_app.mjs'), 'plain', `redis://${HOST}:${c.ports.redis}`, `http://${HOST}:${c.ports.web}`),
+      this.#launch(script('library_app.py'), 'python', b.address, 'cpp', calls),
+      this.#launch([join(libraries ?? bin, 'fleet_app')], 'cpp', c.address, 'node'),
+      this.#launch(script('plain_app.mjs'), 'plain', `redis://${HOST}:${plain.ports.redis}`, `http://${HOST}:${plain.ports.web}`),
     ]);
   }
 
@@ -91,7 +94,8 @@ export class Fleet extends Stage {
   }
 
   async #launch([program, ...words], name, ...addresses) {
-    const env = { ...process.env, PYTHONPATH: join(root, 'client-lib/python/src') };
+    const libraries = this.#libraries ?? join(root, 'client-lib');
+    const env = { ...process.env, PYTHONPATH: join(libraries, 'python/src'), FLEET_LIBRARIES: libraries };
     const child = spawn(program, [...words, name, ...addresses], { env, stdio: ['pipe', 'pipe', 'inherit'] });
     await once(child, 'spawn');
     const exited = once(child, 'close');
@@ -99,10 +103,8 @@ export class Fleet extends Stage {
     let isDone = false;
     createInterface(child.stdout).on('line', line => {
       const [time, event, ...text] = line.split(' ');
-      // A session that moves gets a gap in its live subscriptions. A loss in any other stream still counts.
-      const isExcused = this.#sessionsMove && (text[0] === 'live' || (event === 'gap' && name !== 'plain'));
       if (event === 'done') isDone = true;
-      else if (!isExcused) this.#ledger.add(name, Number(time), event, text.join(' '));
+      else this.#ledger.add(name, Number(time), event, text.join(' '));
     });
     const finished = what => eventually(`${name} finishes ${what}`, () => {
       const status = child.exitCode ?? child.signalCode;

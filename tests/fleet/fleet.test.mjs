@@ -5,4 +5,4 @@ import { balance, rollingRestart, runUnnoticed } from './operations.mjs';
 
 test('without a fault, applications see no failure, gap, loss, repeat or reordering', t => runUnnoticed(t, 'spread', [balance]));
 
-test('a rolling restart repeats no job, and fails no publish or read', t => runUnnoticed(t, 'moving', [rollingRestart]));
+test('applications with a library do not notice a rolling restart', t => runUnnoticed(t, 'moving', [rollingRestart]));

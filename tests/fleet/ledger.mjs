@@ -48,7 +48,8 @@ export class Ledger {
       const route = `${receiver} ${stream} ${sender}`;
       if (!this.#sentAt.has(text)) problems.failures.push(`${id} was never sent`);
       else if (seen.has(id)) problems.repeats.push(id);
-      else if (Number(number) < highest.get(route)) problems.reorderings.push(id);
+      // Two workers handle a sender's calls at the same time.
+      else if (Number(number) < highest.get(route) && stream !== 'call') problems.reorderings.push(id);
       else highest.set(route, Number(number));
       seen.add(id);
       ++streams[stream].deliveries;

@@ -124,7 +124,6 @@ class Application {
       Publish("log.jobs", "job", AckLevel::kStored, name_);
     }
     UseValues();
-    if (service_.empty()) return;
     const std::string payload = Next("request");
     const Replies replies =
         client_->Request("echo." + service_, payload, {.timeout = kPatience}).get();

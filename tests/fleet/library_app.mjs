@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// library_app.mjs NAME NODE SERVICE: the fleet's application with the Node.js library. It sends its requests to the application SERVICE.
+// library_app.mjs NAME NODE SERVICE CALLS: the fleet's application with the Node.js library. It sends its requests to the application
+// SERVICE. Unless CALLS is empty, it also sends requests to a consumer group on that live topic, and serves in that group.
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { addresses, compute, failed, holdLease, name, next, report, require, serve, times } from './app.mjs';
 
-const [node, service] = addresses;
+const [node, service, calls] = addresses;
 const client = await require('belfry').connect(node, { name, positions: 'state.positions', onNotice: failed });
 const watched = { onGap: gap => report('gap', gap.cause), onEnd: failed };
 const longJobs = new EventEmitter();
@@ -24,6 +25,7 @@ await client.work('workers', 'log.jobs', async job => {
   receive(job);
   if (job.text().startsWith('long')) await once(longJobs, 'release');
 }, { ...watched, concurrency: 4, orderByKey: true, deadline: '1h' });
+if (calls !== '') await client.serveInGroup('callers', calls, request => (receive(request), request.payload), watched);
 
 async function useValues() {
   const round = ++rounds;
@@ -31,10 +33,10 @@ async function useValues() {
   assert.equal((await client.get('state.values', name))?.json(), round);
   assert.equal(await client.add('state.counters', name, 1), round);
 }
-async function request() {
-  if (service === '') return;
-  const payload = next('request');
-  assert.equal((await client.request(`echo.${service}`, payload, { timeout: '30s' })).text(), payload);
+async function request(stream, topic) {
+  if (topic === '') return;
+  const payload = next(stream);
+  assert.equal((await client.request(topic, payload, { timeout: '30s' })).text(), payload);
 }
 
 await serve({
@@ -43,7 +45,8 @@ await serve({
     ...times(count / 10, () => client.publish('log.events', next('stored'), { ack: 'stored' })),
     ...times(count / 10, () => client.publish('log.jobs', next('job'), { ack: 'stored', key: name })),
     useValues(),
-    request(),
+    request('request', `echo.${service}`),
+    ...times(3, () => request('call', calls)),
   ],
   hold: () => [client.publish('log.jobs', next('long'), { ack: 'stored', key: `long ${name}` })],
   release: () => void longJobs.emit('release'),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""library_app.py NAME NODE SERVICE: the fleet's application with the Python library (README.md)."""
+"""library_app.py NAME NODE SERVICE CALLS: the fleet's application with the Python library (README.md)."""
 import asyncio
 import collections
 import itertools
@@ -8,7 +8,7 @@ import time
 
 import belfry
 
-NAME, NODE, SERVICE = sys.argv[1:]
+NAME, NODE, SERVICE, CALLS = sys.argv[1:]
 SLOW_SECONDS = 0.06
 numbers = collections.defaultdict(itertools.count)
 release = asyncio.Event()
@@ -49,9 +49,9 @@ async def use_values(client):
     assert await client.add("state.counters", NAME, 1) == number, "add returned a wrong sum"
 
 
-async def request(client):
-    payload = next_payload("request")
-    assert (await client.request(f"echo.{SERVICE}", payload, timeout=30)).text() == payload, "a wrong reply"
+async def request(client, stream, topic):
+    payload = next_payload(stream)
+    assert (await client.request(topic, payload, timeout=30)).text() == payload, "a wrong reply"
 
 
 def calls_of(client, command, count="0"):
@@ -62,8 +62,9 @@ def calls_of(client, command, count="0"):
             yield client.publish_nowait("log.events", next_payload("stored"), ack="stored")
             yield client.publish_nowait("log.jobs", next_payload("job"), ack="stored", key=NAME)
         yield use_values(client)
-        if SERVICE:
-            yield request(client)
+        yield request(client, "request", f"echo.{SERVICE}")
+        if CALLS:
+            yield request(client, "call", CALLS)
     elif command == "hold":
         yield client.publish("log.jobs", next_payload("long"), ack="stored", key=f"long {NAME}")
     elif command == "release":
@@ -81,6 +82,8 @@ async def main():
     await client.subscribe("log.events", receive, name=NAME, start="earliest", **watched)
     await client.serve(f"echo.{NAME}", receive, on_end=failed)
     await client.work("workers", "log.jobs", work, concurrency=4, order_by_key=True, deadline=3600, **watched)
+    if CALLS:
+        await client.serve_in_group("callers", CALLS, receive, **watched)
     report("done")
     while line := await asyncio.to_thread(sys.stdin.readline):
         for result in await asyncio.gather(*calls_of(client, *line.split()), return_exceptions=True):

@@ -48,7 +48,7 @@ export async function runUnnoticed(t, layout, operations) {
   }
 }
 
-function assertUnnoticed(t, { problems, streams }) {
+export function assertUnnoticed(t, { problems, streams }) {
   for (const [stream, { deliveries, pauseMs }] of Object.entries(streams)) t.diagnostic(`${stream}: ${deliveries} deliveries, longest pause ${pauseMs} ms`);
   t.diagnostic(Object.entries(problems).map(([kind, list]) => `${list.length} ${kind}`).join(', '));
   assert.deepEqual(Object.entries(problems).flatMap(([kind, list]) => list.slice(0, 5).map(problem => `${kind}: ${problem}`)), []);

@@ -6,4 +6,4 @@ import { addAndRemove, balance, changeReplicas, drain, replaceDisk, rollingResta
 test('applications whose node stays up notice no planned operation', t =>
   runUnnoticed(t, 'edge', [rollingRestart, balance, replaceDisk, changeReplicas, addAndRemove]));
 
-test('a drain repeats no job, and fails no publish or read', t => runUnnoticed(t, 'moving', [drain]));
+test('applications with a library notice neither a drain nor a removal', t => runUnnoticed(t, 'moving', [drain, addAndRemove]));

@@ -30,6 +30,9 @@ class Node(BenchCase):
         runs = [each for each in found if each["type"] == "run"]
         self.assertEqual([(run["scenario"], run["system"]) for run in runs],
                          [(scenario, system) for scenario in bench_node.SCENARIOS for system in bench_node.SYSTEMS])
+        restarts = {each["system"]: each for each in found if each["type"] == "restart"}
+        self.assertEqual(list(restarts), bench_node.SYSTEMS)
+        self.assertTrue(all(each["expected"] > each["lost"] for each in restarts.values()), restarts)
         for run in runs:
             if "expected" in run:
                 self.assertGreater(run["delivered"], 0, run)

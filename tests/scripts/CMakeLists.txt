@@ -219,6 +219,8 @@ belfry_python_tests(TIER regions demo_regions regions_faults)
 set_tests_properties(regions_faults PROPERTIES TIMEOUT 1800)
 belfry_script_test(deploy_fly_cluster TIER regions /usr/bin/python3 tests/deploy/fly_test.py Cluster)
 belfry_python_tests(TIER upgrades regions_upgrade)
+belfry_node_tests(tests/fleet js_fleet_ TIER upgrades released)
+belfry_script_timeout(1800 js_fleet_released)
 # One test for each of RELEASES in tools/run_tests.py.
 foreach(release RANGE 1 5)
   belfry_script_test(rolling_upgrade_from_0.${release} TIER upgrades

@@ -37,10 +37,13 @@ belfry_library(belfry_settings
 foreach(symbol rename lseek)
   target_link_options(belfry_settings INTERFACE "LINKER:--wrap=${symbol}" "LINKER:--undefined=__wrap_${symbol}")
 endforeach()
+belfry_library(belfry_session_moves
+  SOURCES session_moves/live_truth.cc session_moves/moving_client.cc session_moves/session_moves.cc
+  DEPS belfry_fake_peer_network belfry_store_memory)
 belfry_library(belfry_hosts
   SOURCES hosts/host_client.cc hosts/host_node.cc hosts/hosts.cc hosts/message_truth.cc hosts/node_stores.cc
           resume/group_worker.cc resume/loss_ledger.cc resume/resume.cc resume/room_clients.cc resume/session_readers.cc
-  DEPS belfry_frontend_web belfry_groups belfry_scheduler belfry_settings)
+  DEPS belfry_frontend_web belfry_groups belfry_scheduler belfry_session_moves belfry_settings)
 belfry_executable(belfry_sim
   SOURCES main.cc
   DEPS belfry_repeatable_store belfry_simulation belfry_agreement belfry_copies belfry_moves belfry_settings belfry_hosts)
@@ -86,6 +89,9 @@ belfry_sim_test(cluster_sim_test SEEDS ${seeds}/2 EXTENDED ClusterSimulation.Kee
   SOURCES cluster_lives.cc cluster_sim_test.cc
   MUTANTS cluster_mutants_test.cc
   DEPS belfry_fake_peer_network)
+belfry_sim_test(session_moves_sim_test SEEDS ${seeds}/2 EXTENDED SessionMovesSimulation.Keeps*
+  SOURCES session_moves/session_moves_sim_test.cc
+  DEPS belfry_session_moves)
 belfry_sim_test(groups_sim_test SEEDS ${seeds}/2 EXTENDED GroupSimulation.Keeps*
   SOURCES group_moves_sim_test.cc groups_sim_test.cc
   DEPS belfry_group_dispatch)

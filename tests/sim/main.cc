@@ -20,6 +20,7 @@
 #include "tests/sim/hosts/hosts.h"
 #include "tests/sim/moves/moves.h"
 #include "tests/sim/resume/resume.h"
+#include "tests/sim/session_moves/session_moves.h"
 #include "tests/sim/settings/settings.h"
 #include "tests/sim/simulation.h"
 
@@ -32,13 +33,14 @@ constexpr uint64_t kEventsMax = 1'000'000;
 
 constexpr char kUsage[] =
     "usage: belfry_sim [--seeds N] [--seed S] [--events N] [--coverage]\n"
-    "       belfry_sim --cluster | --moves | --settings | --resume | --hosts [--seeds N] [--seed "
-    "S]\n"
+    "       belfry_sim --cluster | --moves | --settings | --resume | --sessions | --hosts\n"
+    "                  [--seeds N] [--seed S]\n"
     "  --cluster    three and five nodes that keep copies of topics, instead of one node\n"
     "  --moves      three nodes whose topics get other numbers of copies\n"
     "  --settings   three to five nodes whose settings and members change\n"
     "  --resume     one node that forgets topics, restarts and is restored, and readers that "
     "resume\n"
+    "  --sessions   nodes that are drained and restarted, and clients that move between them\n"
     "  --hosts      four or five whole nodes with all their threads; seconds for each seed\n"
     "  --seeds N    how many seeds (2000; 20 of hosts)\n"
     "  --seed S     the first one (1); --seeds 1 runs just that\n"
@@ -145,6 +147,21 @@ int RunResume(uint64_t first, uint64_t seeds) {
   });
 }
 
+int RunSessions(uint64_t first, uint64_t seeds) {
+  belfry::sim::SessionMovesResult all;
+  const auto run_seed = [&](uint64_t seed) {
+    const belfry::sim::SessionMovesResult result = belfry::sim::RunSessionMoves(seed);
+    all.delivered += result.delivered;
+    all.gaps += result.gaps;
+    all.moves.front() += result.moves.front();
+    return result.problem;
+  };
+  return RunSeeds("sessions", first, seeds, run_seed, [&] {
+    return fmt::format("{} messages delivered, {} whole moves, {} gaps", all.delivered,
+                       all.moves.front(), all.gaps);
+  });
+}
+
 int RunHosts(uint64_t first, uint64_t seeds) {
   belfry::sim::HostsResult all;
   const auto run_seed = [&](uint64_t seed) {
@@ -190,6 +207,8 @@ int main(int argc, char** argv) {
       good = std::exchange(run, RunSettings) == nullptr;
     } else if (option == "--resume") {
       good = std::exchange(run, RunResume) == nullptr;
+    } else if (option == "--sessions") {
+      good = std::exchange(run, RunSessions) == nullptr;
     } else if (option == "--hosts") {
       good = std::exchange(run, RunHosts) == nullptr;
     } else if (option == "--coverage") {

@@ -189,11 +189,12 @@ bool FakePeerNetwork::Deliver() {
   return any;
 }
 
-bool FakePeerNetwork::Deliver(PeerStream stream) {
+bool FakePeerNetwork::Deliver(PeerStream stream, const std::string& from, const std::string& to) {
   bool moved = false;
   for (const auto& wire : Wires()) {
     Wire::Side& dialler = (*wire)[0];
     Wire::Side& answerer = (*wire)[1];
+    if (!from.empty() && std::minmax(from, to) != std::minmax(dialler.host, answerer.host)) continue;
     const bool cut = IsCut(dialler.host, answerer.host) || IsCut(answerer.host, dialler.host) ||
                      dialler.stuck || answerer.stuck;
     if (!cut) {
@@ -228,7 +229,7 @@ bool FakePeerNetwork::Deliver(PeerStream stream) {
                             answerer.coming[Index(stream)].size()};
     for (size_t end : {0, 1}) {
       Wire::Side& side = (*wire)[end];
-      if (IsCut((*wire)[1 - end].host, side.host)) continue;
+      if (IsCut((*wire)[1 - end].host, side.host) || side.host == from) continue;
       auto& coming = side.coming[Index(stream)];
       for (size_t left = counts[end]; left > 0 && !wire->over; --left) {
         side.stuck = side.stuck || IsLost((*wire)[1 - end].host, coming.front());

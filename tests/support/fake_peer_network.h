@@ -50,7 +50,8 @@ class FakePeerNetwork {
   // Whatever is under way arrives, but for what that brings about. False: nothing was.
   bool Deliver();
   // One stream alone: those of a connection know nothing of each other's order.
-  bool Deliver(cluster::PeerStream stream);
+  // With addresses, only what the one host has sent to the other.
+  bool Deliver(cluster::PeerStream stream, const std::string& from = {}, const std::string& to = {});
   // From `from`, that is: records, and acknowledgements of records.
   size_t records_bytes_sent(const std::string& from) const;
 

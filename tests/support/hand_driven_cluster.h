@@ -54,6 +54,7 @@ class HandDrivenCluster {
       membership.node_id = id;
       membership.incarnation = incarnation;
       membership.peer_address = address;
+      if (cluster.has_client_addresses) membership.client_address = address;
       membership.peers_max = kPeersMax;
       membership.random_seed = incarnation;
       membership.logs_digest = cluster.logs_digest;
@@ -156,6 +157,13 @@ class HandDrivenCluster {
     }
     ADD_FAILURE() << "the cluster does not come to rest";
   }
+  void Tick() {
+    clock.Advance(kTick);
+    for (auto& [id, node] : nodes) {
+      node->core.clock.Advance(kTick);
+      node->mesh->Tick();
+    }
+  }
   void Run(Duration time) {
     for (Duration passed{0}; passed < time; passed += kTick) {
       Tick();
@@ -186,6 +194,8 @@ class HandDrivenCluster {
   // See core::Node::is_quiet.
   bool starts_quiet = false;
   bool shares_logs = false;
+  // Clients reach each node at its `address`.
+  bool has_client_addresses = false;
 
   ManualClock clock;
   FakePeerNetwork network{clock};
@@ -194,14 +204,6 @@ class HandDrivenCluster {
 
  private:
   static constexpr Duration kTick = std::chrono::milliseconds(50);
-
-  void Tick() {
-    clock.Advance(kTick);
-    for (auto& [id, node] : nodes) {
-      node->core.clock.Advance(kTick);
-      node->mesh->Tick();
-    }
-  }
 };
 
 }  // namespace belfry::test

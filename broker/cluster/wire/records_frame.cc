@@ -24,6 +24,7 @@ constexpr uint32_t kGapField = 3;
 constexpr uint32_t kRecordsField = 4;
 constexpr uint32_t kRunsField = 5;
 constexpr uint32_t kGoodbyeField = 6;
+constexpr uint32_t kCutField = 7;
 constexpr uint32_t kRunEpochField = 1;
 constexpr uint32_t kRunBaseOffsetField = 2;
 constexpr uint32_t kRunCountField = 3;
@@ -72,6 +73,7 @@ void WriteRecordsFrame(PeerWriter& to, const OutgoingRecords& frame) {
 
   const size_t head_size = VarintFieldSize(kFirstSequenceField, frame.first_sequence) +
                            VarintFieldSize(kInterestVersionField, frame.interest_version) +
+                           (frame.cut == 0 ? 0 : VarintFieldSize(kCutField, frame.cut)) +
                            (frame.gap == nullptr ? 0 : BytesFieldSize(kGapField, gap.size()));
   size_t records_size = 0;
   for (const auto& record : frame.records) {
@@ -86,6 +88,7 @@ void WriteRecordsFrame(PeerWriter& to, const OutgoingRecords& frame) {
   WireWriter head(out.Extend(head_size));
   head.VarintField(kFirstSequenceField, frame.first_sequence);
   head.VarintField(kInterestVersionField, frame.interest_version);
+  if (frame.cut != 0) head.VarintField(kCutField, frame.cut);
   if (frame.gap != nullptr) head.BytesField(kGapField, gap);
   for (const auto& record : frame.records) {
     rpc::AppendReferenceField(out, kRecordsField, record, record->bytes());
@@ -110,7 +113,7 @@ void WriteRecordsAck(PeerConnection& to, uint64_t received_through) {
 
 Status IncomingRecords::Parse(std::string_view frame) {
   frame_ = frame;
-  first_sequence_ = interest_version_ = 0;
+  first_sequence_ = interest_version_ = cut_ = 0;
   records_ = 0;
   gap_.reset();
   goodbye_.reset();
@@ -134,6 +137,9 @@ Status IncomingRecords::Parse(std::string_view frame) {
         break;
       case kInterestVersionField:
         ok = type == WireType::kVarint && reader.ReadVarint(&interest_version_);
+        break;
+      case kCutField:
+        ok = type == WireType::kVarint && reader.ReadVarint(&cut_);
         break;
       case kGapField:
         if (Status status = ParseGap(bytes); !status.ok()) return status;

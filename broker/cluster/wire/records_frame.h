@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "broker/cluster/wire/peer_connection.h"
+#include "broker/core/message/cut.h"
 #include "broker/core/message/gap.h"
 #include "broker/core/message/position.h"
 #include "broker/core/message/record.h"
@@ -34,6 +35,7 @@ struct OutgoingRecords {
   // None: nothing was lost before the records.
   const core::Gap* gap = nullptr;
   std::span<const Ref<const core::Record>> records{};
+  core::Cut cut = 0;
 };
 void WriteRecordsFrame(PeerWriter& to, const OutgoingRecords& frame);
 
@@ -44,6 +46,7 @@ class IncomingRecords {
 
   uint64_t first_sequence() const { return first_sequence_; }
   uint64_t interest_version() const { return interest_version_; }
+  core::Cut cut() const { return cut_; }
   const std::optional<core::Gap>& gap() const { return gap_; }
   uint32_t records() const { return records_; }
   // The sender stops, planned, for this reason.
@@ -69,6 +72,7 @@ class IncomingRecords {
   std::string_view frame_;
   uint64_t first_sequence_ = 0;
   uint64_t interest_version_ = 0;
+  core::Cut cut_ = 0;
   std::optional<core::Gap> gap_;
   std::optional<std::string> goodbye_;
   uint32_t records_ = 0;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <string_view>
 
 #include "broker/rights/guard.h"
@@ -23,8 +24,9 @@ class GroupRequests {
   virtual bool is_setting_up() const = 0;
   // Prepares the groups on this node whose state topics are about to move. Calls `saved` when their
   // next nodes can continue them, or after half a second. Both functions run on another reactor.
+  // With a `next_node`, their live messages move along.
   using Moves = std::function<bool(std::string_view state_topic)>;
-  virtual void PrepareMove(Moves moves, std::function<void()> saved) = 0;
+  virtual void PrepareMove(Moves moves, std::string next_node, std::function<void()> saved) = 0;
 
  protected:
   ~GroupRequests() = default;

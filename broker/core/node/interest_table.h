@@ -148,6 +148,9 @@ class InterestTable {
 
   // ---- For a cluster.
 
+  // Returns a version that is greater than that of every change so far.
+  uint64_t NextVersion() { return version_.fetch_add(1, std::memory_order_acq_rel) + 1; }
+
   // Before the first subscription, once; without it nothing below may be called. Versions begin
   // with 1 then, so that peers can say 0 for none. `on_change` is called when own interest changes
   // for the first time after a TakeChanges: on the thread that changes it, outside every lock.

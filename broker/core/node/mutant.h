@@ -182,6 +182,28 @@ enum class Mutant : uint8_t {
   kDoneBeforeDeadLetter,
   kStaleFailureCounted,
   kSuspectsPrefetched,
+  // Sessions that move: session/move_out.cc, move_in.cc, standbys.cc; broker/cluster/move_sender.cc
+  kCutBeforeStandbyIsKnown,
+  kOldSessionTakesAll,
+  kStandbyTakesAll,
+  kCutBehindTheNumber,
+  kCutSkipsThreads,
+  kCutSkipsPeers,
+  kGoAwayOvertakes,
+  kReleaseSkipsThreads,
+  kStandbyIgnoresNewPeer,
+  kStandbyKeepsFiltering,
+  kFramesNotCounted,
+  kReleaseBeforePublishesArrive,
+  kLateSubscribeAnswered,
+  kLanesNotHeld,
+  kLateSubscriptionGetsNoGap,
+  kStandbyIgnoresLoss,
+  kOwedGapsStay,
+  kStayingSessionGetsNoGap,
+  kMovedSubscriberUncounted,
+  kCrossedCutIgnored,
+  kNextLeaderLacksCut,
 };
 
 #ifdef BELFRY_MUTANTS

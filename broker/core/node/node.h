@@ -11,19 +11,26 @@
 #include <cstdint>
 #include <functional>
 
+#include "broker/core/message/cut.h"
 #include "broker/core/message/delivery_timer.h"
 #include "broker/core/message/memory_budget.h"
 #include "broker/core/node/destination.h"
 #include "broker/core/node/interest_table.h"
 #include "broker/core/node/known_interest.h"
 #include "broker/core/node/session_directory.h"
+#include "broker/core/node/session_moves.h"
 #include "common/check.h"
 #include "common/clock.h"
 #include "common/wall_history.h"
 
+namespace belfry::rights {
+class UsersInForce;
+}  // namespace belfry::rights
+
 namespace belfry::core {
 
 class Broker;
+class CommitDispatcher;
 class GroupRequests;
 class ReplayCatalog;
 
@@ -47,6 +54,8 @@ struct Node {
   InterestTable interest;
   KnownInterest known_interest;
   SessionDirectory sessions;
+  SessionMoves moves;
+  CutNumber cut;
   MemoryBudget memory;
   DeliveryDelays delivery_delays;
   // The daemon calls Look regularly.
@@ -76,6 +85,10 @@ struct Node {
   ReplayCatalog* replay = nullptr;
   // None: this node has no groups. Set before the first broker runs.
   GroupRequests* groups = nullptr;
+  // None: nothing is committed here. Set before the first broker runs.
+  CommitDispatcher* commits = nullptr;
+  // For standby sessions. None: nobody has to log in. Set before the first broker runs.
+  const rights::UsersInForce* users = nullptr;
   // Runs the function on that reactor, with its broker: soon, in order, never refused. Never within
   // the call.
   std::function<void(DestinationId reactor, std::function<void(Broker&)> function)> control;

@@ -15,7 +15,7 @@ bool IsLedInMemory(const Record& record, const ReplayCatalog& catalog) {
 
 }  // namespace
 
-LateRecords::Verdict LateRecords::Check(const Record& record, uint64_t interest_version) {
+LateRecords::Verdict LateRecords::Check(const Record& record, uint64_t interest_version, Cut cut) {
   if (catalog_ == nullptr || !catalog_->shared()) return {};
   if (recent_.size() == kTopicsMin) older_ = std::exchange(recent_, {});
   const uint64_t hash = TopicHash(record.topic());
@@ -25,6 +25,7 @@ LateRecords::Verdict LateRecords::Check(const Record& record, uint64_t interest_
     delivered = known->second;
   }
   const Position& at = record.position();
+  const Cut earlier_cut = delivered.cut;
   Verdict verdict;
   if (at.epoch == delivered.next.epoch) {
     if (at.offset < delivered.next.offset) {
@@ -43,6 +44,8 @@ LateRecords::Verdict LateRecords::Check(const Record& record, uint64_t interest_
   delivered.next = {at.epoch, at.offset + 1};
   delivered.interest_version = interest_version;
   delivered.reported = 0;
+  delivered.cut = cut;
+  verdict.earlier_cut = earlier_cut;
   return verdict;
 }
 

@@ -30,7 +30,7 @@ class LateRecords final : public RecordOrder {
   // `catalog` is Node::replay, which may be set later.
   explicit LateRecords(ReplayCatalog* const& catalog) : catalog_(catalog) {}
 
-  Verdict Check(const Record& record, uint64_t interest_version) override;
+  Verdict Check(const Record& record, uint64_t interest_version, Cut cut) override;
   void OnReported(std::string_view topic, uint64_t count) override;
 
  private:
@@ -44,6 +44,8 @@ class LateRecords final : public RecordOrder {
     uint64_t told_through = 0;
     // The sum of OnReported since the last record.
     uint64_t reported = 0;
+    // Of the last record.
+    Cut cut = 0;
   };
   // By the hashes of topics.
   using Topics = absl::flat_hash_map<uint64_t, Delivered>;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <span>
 
+#include "broker/core/message/cut.h"
 #include "broker/core/message/record.h"
 #include "broker/core/message/record_group.h"
 #include "common/ref_counted.h"
@@ -20,6 +21,7 @@ struct Delivery {
   RefLoan<const RecordGroup>* group = nullptr;
   // Counts fan-outs, so that a lane knows what it has had.
   uint64_t number = 0;
+  Cut cut = 0;
 
   bool has_position() const { return group == nullptr && records.front().object().has_position(); }
 };

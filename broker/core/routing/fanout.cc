@@ -102,7 +102,7 @@ void Fanout::Deliver(std::span<const RoutedParcel> run, Instant now) {
   } else {
     for (const RoutedParcel& routed : run) loans_.emplace_back(routed.parcel.record());
   }
-  const Delivery delivery{loans_, group ? &*group : nullptr, number};
+  const Delivery delivery{loans_, group ? &*group : nullptr, number, first.cut};
   if (!parking_.empty()) parking_.Before(first.parcel.topic(), delivery);
   index_.Match(first.parcel.topic(), [&](SubscriptionList& list) {
     for (Subscription* s = list.first; s != nullptr; s = s->next_) {

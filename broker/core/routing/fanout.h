@@ -48,7 +48,8 @@ class Fanout {
   void Remove(Subscription& subscription);
 
   // Queues these messages once in each lane that matches: a group, or records. They are of one
-  // topic, matched by one version of the interest table, and all have a position or none has.
+  // topic and cut number, matched by one version of the interest table, and all have a position or
+  // none has.
   void Deliver(std::span<const RoutedParcel> run, Instant now);
   // So many messages of the topic, matched by that version of the interest table, were lost on the
   // way here: tells each lane that matches, once. Subscriptions up to `told_through` know already.

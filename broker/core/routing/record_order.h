@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "broker/core/message/cut.h"
 #include "broker/core/message/record.h"
 
 namespace belfry::core {
@@ -22,10 +23,12 @@ class RecordOrder {
     uint64_t lost = 0;
     uint64_t after = 0;
     uint64_t through = 0;
+    // The stamp of the topic's record before this one.
+    Cut earlier_cut = 0;
   };
 
   // For each record with a position, in the order of their arrival.
-  virtual Verdict Check(const Record& record, uint64_t interest_version) = 0;
+  virtual Verdict Check(const Record& record, uint64_t interest_version, Cut cut) = 0;
   // A link has reported the loss of these messages, so their offsets need no second gap.
   virtual void OnReported(std::string_view topic, uint64_t count) = 0;
 

@@ -20,15 +20,17 @@ constexpr size_t kRunMax = 256;
 
 // ---- messages
 
-void Router::Gather(std::string_view topic, uint64_t hash, std::optional<uint64_t> peer_version) {
+void Router::Gather(std::string_view topic, uint64_t hash, std::optional<uint64_t> peer_version,
+                    Cut cut) {
   const InterestTable& interest = context_.node.interest;
   const uint64_t version = interest.version();
   const bool goes_with = gathered_.asked_at == version && gathered_.peer_version == peer_version &&
-                         gathered_.topic == topic;
+                         gathered_.cut == cut && gathered_.topic == topic;
   if (goes_with) return;
   SendGathered();
   gathered_.topic = topic;
   gathered_.peer_version = peer_version;
+  gathered_.cut = cut;
   gathered_.asked_at = version;
   gathered_.match = matches_.Find(topic, hash);
   if (!peer_version) return;
@@ -45,7 +47,8 @@ void Router::Add(const Message&... message) {
 
 const InterestTable::Match& Router::Publish(const wire::PublishView& publish, uint64_t hash,
                                             std::string_view publisher) {
-  Gather(publish.topic, hash, std::nullopt);
+  // The stamp is read before the match, which therefore has the standbys of that cut.
+  Gather(publish.topic, hash, std::nullopt, context_.node.cut.Get());
   // Nobody wants it: it is not even encoded.
   if (gathered_.match.destinations.empty()) return gathered_.match;
   Ref<const DeliveryTimer> timer;
@@ -64,7 +67,8 @@ const InterestTable::Match& Router::Publish(const wire::PublishView& publish, ui
 void Router::SendGathered() {
   if (builder_.empty()) return;
   const InterestTable::Match& match = gathered_.match;
-  Send({builder_.Take(), gathered_.peer_version.value_or(match.version)}, match.destinations);
+  Send({builder_.Take(), gathered_.peer_version.value_or(match.version), gathered_.cut},
+       match.destinations);
 }
 
 void Router::Send(const RoutedParcel& routed, const DestinationSet& destinations) {
@@ -80,16 +84,16 @@ void Router::Send(const RoutedParcel& routed, const DestinationSet& destinations
 void Router::Receive(RoutedParcel routed) {
   // That came before.
   SendGathered();
-  if (routed.loss) {
+  if (!routed.parcel) {
     DeliverRun();
-    return TellLoss(*routed.loss, routed.interest_version);
+    return routed.loss ? TellLoss(*routed.loss, routed.interest_version) : routed.marker->Arrive();
   }
   const bool is_stored = !routed.parcel.is_group() && routed.parcel.record().has_position();
   if (is_stored && !CheckOrder(routed)) return;
   const auto goes_with = [&routed](const RoutedParcel& last) {
     const Parcel& parcel = last.parcel;
     return !parcel.is_group() && !routed.parcel.is_group() &&
-           last.interest_version == routed.interest_version &&
+           last.interest_version == routed.interest_version && last.cut == routed.cut &&
            parcel.record().has_position() == routed.parcel.record().has_position() &&
            parcel.topic() == routed.parcel.topic();
   };
@@ -99,7 +103,11 @@ void Router::Receive(RoutedParcel routed) {
 
 bool Router::CheckOrder(const RoutedParcel& routed) {
   const uint64_t version = std::min(routed.interest_version, context_.node.interest.version());
-  const RecordOrder::Verdict verdict = order_.Check(routed.parcel.record(), version);
+  const RecordOrder::Verdict verdict = order_.Check(routed.parcel.record(), version, routed.cut);
+  if (verdict.earlier_cut > routed.cut && on_cut_crossed_ && !Mutated(Mutant::kCrossedCutIgnored)) {
+    DeliverRun();
+    on_cut_crossed_(routed.cut, verdict.earlier_cut);
+  }
   if (verdict.lost != 0) {
     DeliverRun();
     fanout_.Lose(routed.parcel.topic(), verdict.lost, verdict.through, verdict.after);
@@ -120,16 +128,23 @@ void Router::Flush() {
   gathered_.asked_at = KnownInterest::kEverything;
 }
 
+void Router::SendMarker(const Ref<const Marker>& marker, const DestinationSet& destinations) {
+  SendGathered();
+  destinations.ForEach([&marker](DestinationId) { marker->Expect(); });
+  Send({.parcel = {}, .marker = marker}, destinations);
+  marker->Arrive();
+}
+
 // ---- from peers
 
-void Router::ReceiveFromPeer(const Ref<const Record>& record, uint64_t interest_version) {
+void Router::ReceiveFromPeer(const Ref<const Record>& record, uint64_t interest_version, Cut cut) {
   const std::string_view topic = record->topic();
-  Gather(topic, TopicHash(topic), interest_version);
+  Gather(topic, TopicHash(topic), interest_version, cut);
   const DestinationSet& destinations = gathered_.match.destinations;
   if (destinations.empty()) return;
   if (!record->has_position()) return Add(record);
   SendGathered();
-  Send({record, interest_version}, destinations);
+  Send({record, interest_version, cut}, destinations);
 }
 
 void Router::LoseFromPeer(Gap gap, uint64_t known_through, uint64_t interest_version) {
@@ -182,7 +197,22 @@ void Router::TellLoss(const PeerLoss& loss, uint64_t interest_version) {
 // ---- subscriptions
 
 void Router::Add(Subscription& subscription, bool delivers_early) {
-  const uint64_t version = ChangeInterest(subscription.filter(), {.routed = 1, .active = 1});
+  Enter(subscription, /*active=*/1, delivers_early);
+}
+
+void Router::AddUncounted(Subscription& subscription) {
+  Enter(subscription, /*active=*/0, /*delivers_early=*/false);
+}
+
+void Router::Replace(Subscription& subscription, Subscription& successor) {
+  DeliverAll();
+  fanout_.Add(successor, subscription.since());
+  if (subscription.pending()) return pending_.Remove(subscription);
+  fanout_.Remove(subscription);
+}
+
+void Router::Enter(Subscription& subscription, int32_t active, bool delivers_early) {
+  const uint64_t version = ChangeInterest(subscription.filter(), {.routed = 1, .active = active});
   context_.counters.subscriptions.Add();
   KnownInterest& known = context_.node.known_interest;
   if (known.Covers(version) || Mutated(Mutant::kPeersNotAwaited)) {

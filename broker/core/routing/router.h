@@ -66,7 +66,8 @@ class Router {
     SendGathered();
     DeliverRun();
   }
-  void ReceiveFromPeer(const Ref<const Record>& record, uint64_t interest_version);
+  void ReceiveFromPeer(const Ref<const Record>& record, uint64_t interest_version, Cut cut);
+  void SendMarker(const Ref<const Marker>& marker, const DestinationSet& destinations);
   void LoseFromPeer(Gap gap, uint64_t known_through, uint64_t interest_version);
   void LoseMessage(std::string_view topic);
   void LoseUpstreamMessages();
@@ -76,9 +77,21 @@ class Router {
   // Lane::OnJoined is called at once, or when all peers know the subscription. It enters the
   // fan-out then, unless it `delivers_early`, which no subscription with a twin may do.
   void Add(Subscription& subscription, bool delivers_early = false);
+  // The same for one that is not counted as a subscriber.
+  void AddUncounted(Subscription& subscription);
+  // The successor has the same filter, and gets all that the other would have got. The other must
+  // be counted, and known to all peers. Does not call Lane::OnJoined.
+  void Replace(Subscription& subscription, Subscription& successor);
   // `active`: it is counted as a subscriber.
   void Remove(Subscription& subscription, bool active);
   void ChangeActive(FilterView filter, int32_t by);
+  // Counts subscribers that have no subscription here.
+  void ChangeSubscribers(FilterView filter, int32_t by) { ChangeInterest(filter, {by, by}); }
+  // A topic's next leader may not have raised its cut number yet. `tell` is called before a record
+  // is delivered whose stamp is lower than that of the record before it.
+  void OnCutCrossed(std::function<void(Cut stamp, Cut earlier)> tell) {
+    on_cut_crossed_ = std::move(tell);
+  }
   // Subscriptions that wait for the node's peers may be known now.
   void OnInterestKnown() { JoinKnown(kJoinsPerTurn); }
   const Fanout& fanout() const { return fanout_; }
@@ -93,6 +106,7 @@ class Router {
     std::string topic{};
     // Of a peer's: by which it has matched them.
     std::optional<uint64_t> peer_version{};
+    Cut cut = 0;
     // The version that the interest table had before it was asked. While it has that, it would
     // answer the same.
     uint64_t asked_at = KnownInterest::kEverything;
@@ -101,7 +115,7 @@ class Router {
   };
 
   // The next message is of this topic.
-  void Gather(std::string_view topic, uint64_t hash, std::optional<uint64_t> peer_version);
+  void Gather(std::string_view topic, uint64_t hash, std::optional<uint64_t> peer_version, Cut cut);
   // Adds one to them: what ParcelBuilder::Add takes.
   template <class... Message>
   void Add(const Message&... message);
@@ -113,6 +127,7 @@ class Router {
   void SendLoss(Gap gap, uint64_t known_through, uint64_t interest_version,
                 const DestinationSet& destinations);
   void TellLoss(const PeerLoss& loss, uint64_t interest_version);
+  void Enter(Subscription& subscription, int32_t active, bool delivers_early);
   void Join(Subscription& subscription, uint64_t since);
   void JoinKnown(size_t joins_max);
   // Each returns false if no waiting subscription of its kind is known to all peers.
@@ -122,6 +137,7 @@ class Router {
 
   BrokerContext& context_;
   const std::function<void(const PeerLoss&)> on_unknown_loss_;
+  std::function<void(Cut, Cut)> on_cut_crossed_;
   RecordOrder& order_;
   Fanout fanout_;
   MatchCache matches_;

@@ -61,6 +61,7 @@ Duration LiveLane::oldest_age(Instant now) const {
 }
 
 void LiveLane::Deliver(const Delivery& delivery, Instant now) {
+  if (!accepted_.Contains(delivery.cut)) return;
   Pushed all;
   const auto push = [&](Parcel parcel) {
     const Pushed pushed = Push(std::move(parcel), now);
@@ -168,6 +169,10 @@ Gap& LiveLane::GapAtBack(GapCause cause) {
 
 void LiveLane::PushGap(const Gap& gap) {
   if (!gap.empty()) GapAtBack(gap.cause).Merge(gap);
+}
+
+void LiveLane::PushGapAtFront(const Gap& gap) {
+  gaps_.insert(gaps_.begin(), PlacedGap{front_number_, gap});
 }
 
 uint64_t LiveLane::Replace(const Record& record) {

@@ -79,6 +79,8 @@ class LiveLane final : public Lane {
   SessionId session() const override { return owner_.id(); }
 
   void set_bounds(const LaneBounds& bounds) { bounds_ = bounds; }
+  // Deliver ignores messages with other stamps.
+  void Accept(CutRange stamps) { accepted_ = stamps; }
 
   Pushed Push(Parcel parcel, Instant now);
   // Whether a group may be pushed, instead of each of its records: not if they may have to part, or
@@ -91,6 +93,7 @@ class LiveLane final : public Lane {
   uint64_t ShedHalf();
   // A gap behind all that is queued now.
   void PushGap(const Gap& gap);
+  void PushGapAtFront(const Gap& gap);
 
   // While nobody is there to take anything, records do not age.
   void Rest(Instant now);
@@ -198,6 +201,7 @@ class LiveLane final : public Lane {
   void MergeFrontGaps();
 
   Owner& owner_;
+  CutRange accepted_;
   // DROP_NEWEST: it has overflowed and is not half empty yet.
   bool closed_ = false;
   bool warned_ = false;

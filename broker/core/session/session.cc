@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
+#include "broker/core/session/move_in.h"
+#include "broker/core/session/move_out.h"
 #include "common/topic/client_topics.h"
 
 namespace belfry::core {
@@ -21,13 +23,14 @@ std::optional<ClientTopic> ClientTopicOf(FilterView filter) {
 
 std::unique_ptr<Session> SessionSink::Yield() { return nullptr; }
 
-Session::Session(SessionHost& host, SessionSink& sink, SessionOptions options, SessionId id)
+Session::Session(SessionHost& host, SessionSink* sink, SessionOptions options, SessionId id)
     : host_(host),
-      sink_(&sink),
+      sink_(sink),
       id_(id),
       options_(std::move(options)),
       opened_at_(host.context.now()),
       guard_(options_.login),
+      owed_gaps_{options_.reconnected ? OwedGaps::kAllLanes : 0},
       sent_(options_.resume_token.empty() ? 0 : host.context.limits.resume_window_bytes),
       heard_at_(opened_at_),
       sent_at_(opened_at_) {
@@ -60,14 +63,14 @@ LiveLane& Session::LaneFor(OverflowPolicy policy) {
   if (lane == nullptr) {
     LiveLane::Owner& owner = *this;
     lane = std::make_unique<LiveLane>(owner, number, policy, host_.lane_bounds);
+    lane->Accept(accepted_);
   }
   return *lane;
 }
 
 LiveLane& Session::BeginLive(OverflowPolicy policy, uint64_t since) {
   LiveLane& lane = LaneFor(policy);
-  const bool first = lane.youngest_since() == 0;
-  if (first && options_.reconnected && !Mutated(Mutant::kReconnectGapForgotten)) {
+  if (owed_gaps_.TakeLane(lane.id()) && !Mutated(Mutant::kReconnectGapForgotten)) {
     lane.PushGap(Gap::OfUnknownCount(GapCause::kReconnect));
   }
   lane.NoteJoined(since);
@@ -216,7 +219,9 @@ void Session::Refuse(uint32_t id, ErrorCode error, FilterView filter) {
 const Subscription& Session::AddSubscription(uint32_t id, FilterView filter, Lane& lane) {
   Subscription& subscription = **subscriptions_.insert(Subscription::Make(id, filter, lane)).first;
   std::erase_if(trail_.refusals, [&](const auto& one) { return one.filter.view() == filter; });
-  host_.router.Add(subscription, options_.delivers_early && !lane.is_replay());
+  if (move_in_ == nullptr || !move_in_->Repeat(subscription)) {
+    host_.router.Add(subscription, options_.delivers_early && !lane.is_replay());
+  }
   const std::optional<ClientTopic> own = ClientTopicOf(filter);
   if (own && own->kind == ClientTopic::Kind::kHolder) holders_.push_back(&subscription);
   return subscription;
@@ -224,6 +229,10 @@ const Subscription& Session::AddSubscription(uint32_t id, FilterView filter, Lan
 
 const Subscription* Session::Subscribe(uint32_t id, FilterView filter, OverflowPolicy overflow) {
   ForgetRefused();
+  if (Defers(id)) {
+    move_out_->Defer(id, [=, this, own = Filter(filter)] { Subscribe(id, own, overflow); });
+    return nullptr;
+  }
   const Subscription* known = nullptr;
   const ErrorCode error = CheckSubscribe(id, filter, overflow, /*replay=*/false, &known);
   if (error != ErrorCode::kNone) {
@@ -243,6 +252,10 @@ void Session::SubscribeReplay(uint32_t id, FilterView filter, OverflowPolicy ove
     return Refuse(id, ErrorCode::kBadStart, filter);
   }
   ForgetRefused();
+  if (Defers(id)) {
+    return move_out_->Defer(
+        id, [=, this, own = Filter(filter)] { SubscribeReplay(id, own, overflow, start, keys); });
+  }
   const Subscription* known = nullptr;
   const ErrorCode error = CheckSubscribe(id, filter, overflow, /*replay=*/true, &known);
   if (error != ErrorCode::kNone) return Refuse(id, error, filter);
@@ -266,6 +279,7 @@ void Session::SubscribeReplay(uint32_t id, FilterView filter, OverflowPolicy ove
 
 void Session::OnJoined(LiveLane& lane, const Subscription& subscription) {
   BeginLive(lane.policy(), subscription.since());
+  TellIfLate(subscription);
   subscribe_results_.push_back({subscription.id(), Verdict::kNew, lane.id()});
   Touch();
 }
@@ -275,6 +289,7 @@ void Session::OnJoined(ReplayLane& lane, const Subscription& subscription) {
   // Messages of live topics that match come in the live lane of its policy. After a break it has
   // one in any case: there may have been such topics before.
   if (options_.reconnected || lane.live_too()) BeginLive(lane.policy(), subscription.since());
+  TellIfLate(subscription);
   // Its interest is known, so nothing falls between that and where it begins.
   const ErrorCode refused = lane.Begin();
   if (refused == ErrorCode::kNone) return;
@@ -293,6 +308,7 @@ SubscribeResult Session::ResultOf(const ReplayLane& lane) const {
 }
 
 void Session::OnReplayResolved(ReplayLane& lane, ErrorCode error) {
+  if (move_in_ != nullptr) move_in_->OnResolved(lane.subscription_id());
   if (error == ErrorCode::kNone) {
     subscribe_results_.push_back(ResultOf(lane));
     return Touch();
@@ -334,6 +350,8 @@ void Session::HurryCheckpoints() {
 void Session::EraseSubscription(const Subscription& subscription) {
   const Lane& lane = subscription.lane();
   const auto found = subscriptions_.find(subscription.id());
+  if (move_in_ != nullptr) move_in_->OnResolved(subscription.id());
+  if (move_out_ != nullptr) move_out_->OnSubscriptionEnded(subscription.id());
   const bool is_holder = std::erase(holders_, &subscription) != 0;
   host_.router.Remove(**found, is_holder ? !parked_ : is_counted());
   subscriptions_.erase(found);
@@ -343,6 +361,7 @@ void Session::EraseSubscription(const Subscription& subscription) {
 
 void Session::Unsubscribe(uint32_t id) {
   ForgetRefused();
+  if (move_out_ != nullptr) move_out_->OnUnsubscribe(id);
   if (const auto found = subscriptions_.find(id);
       found != subscriptions_.end() && !Mutated(Mutant::kUnsubscribeIgnored)) {
     EraseSubscription(**found);
@@ -411,6 +430,9 @@ void Session::Warn(LiveLane& lane, Instant now) {
 
 void Session::OnGap() {
   trail_.link_loss_at = host_.context.now();
+  // It is unknown on which side of the cut the lost messages were.
+  if (move_out_ != nullptr && is_cut_off()) move_out_->Fail(MoveResult::kLoss);
+  if (move_in_ != nullptr) move_in_->Spoil();
   Touch();
 }
 
@@ -418,6 +440,8 @@ std::optional<std::vector<uint32_t>> Session::ReplicatedSubscriptions(uint32_t l
   constexpr size_t kSearchedMax = 10'000;
   const ReplayCatalog* const catalog = host_.context.node.replay;
   if (catalog == nullptr || subscriptions_.size() > kSearchedMax) return std::nullopt;
+  // The ids of placeholders may not be those of the client.
+  if (move_in_ != nullptr) return std::nullopt;
   std::vector<uint32_t> ids;
   for (const auto& subscription : subscriptions_) {
     if (subscription->lane().id() != lane) continue;
@@ -433,7 +457,8 @@ std::optional<std::vector<uint32_t>> Session::ReplicatedSubscriptions(uint32_t l
 }
 
 void Session::OnUnknownLoss(const PeerLoss& loss) {
-  if (subscriptions_.empty()) return;
+  if (subscriptions_.empty() && move_in_ == nullptr) return;
+  if (move_in_ != nullptr && Mutated(Mutant::kStandbyIgnoresLoss)) return;
   Gap gap = Gap::OfUnknownCount(GapCause::kPeerLink);
   gap.from_upstream = loss.gap.from_upstream;
   gap.of_replicated_topics = loss.gap.of_replicated_topics;
@@ -460,7 +485,12 @@ void Session::Flush(Instant now) {
   if (retired_) return;
   if (doom_ != ErrorCode::kNone) return End(doom_);
   ForgetRefused();
-  if (sink_ == nullptr) return;
+  if (move_in_ != nullptr && move_in_->Finish(now)) move_in_.reset();
+  if (sink_ != nullptr) FlushFrames(now);
+  if (move_out_ != nullptr) move_out_->OnFlushed(now);
+}
+
+void Session::FlushFrames(Instant now) {
   const uint64_t sent_before = sent_.sent();
   while (sent_.HasUnwritten() && sink_->writable()) {
     sent_.WriteNext(*sink_);
@@ -509,10 +539,11 @@ void Session::FlushLanes(Instant now) {
   ForEachLane([&](LiveLane& lane) { Count(lane.DropExpired(now), now); });
   if (doom_ != ErrorCode::kNone) return End(doom_);
   const size_t turns = kLiveLanes + (replay_ == nullptr ? 0 : 1);
+  const bool holds = move_in_ != nullptr && !Mutated(Mutant::kLanesNotHeld);
   for (size_t idle = 0; idle < turns && sink_->writable();) {
     const size_t turn = next_lane_;
     next_lane_ = (next_lane_ + 1) % turns;
-    LiveLane* const lane = turn < kLiveLanes ? lanes_[turn].get() : nullptr;
+    LiveLane* const lane = turn < kLiveLanes && !holds ? lanes_[turn].get() : nullptr;
     const bool sent = turn == kLiveLanes ? FlushReplayOnce() : lane != nullptr && FlushOnce(*lane);
     idle = sent ? 0 : idle + 1;
   }

@@ -13,7 +13,7 @@
 //                              └───────────────────────────────┘
 //
 // A parked session goes on gathering: its subscriptions stay routed, its lanes fill within their
-// bounds.
+// bounds. A session that moves between nodes has a MoveOut at one end, and a MoveIn at the other.
 // Threads: Confined to its reactor. Ownership: by the protocol's stream while attended, by Sessions
 // while parked. Errors: by results and sink.Close, never by status.
 #pragma once
@@ -32,6 +32,7 @@
 #include "broker/core/routing/overflow_policy.h"
 #include "broker/core/routing/subscription.h"
 #include "broker/core/session/live_lane.h"
+#include "broker/core/session/owed_gaps.h"
 #include "broker/core/session/sent_frames.h"
 #include "broker/core/session/session_host.h"
 #include "broker/core/session/session_publishes.h"
@@ -45,6 +46,9 @@
 #include "common/wire/message_view.h"
 
 namespace belfry::core {
+
+class MoveIn;
+class MoveOut;
 
 struct SessionOptions {
   std::string client_id{};
@@ -74,12 +78,19 @@ struct SessionOptions {
   bool internal = false;
   // The sink leaves out messages that this login does not permit. Null: it leaves out none.
   std::shared_ptr<const rights::Login> narrow_login{};
+  // The resume token of the client's last session, and how many frames it has had there. They claim
+  // its standby, if there is one.
+  std::string last_token{};
+  uint64_t last_frames = 0;
 };
 
 class Session final : private AppendWaiter, private LiveLane::Owner, private ReplayLane::Owner {
  public:
   // For Sessions::Open, and for tests of the session alone.
-  Session(SessionHost& host, SessionSink& sink, SessionOptions options, SessionId id = 0);
+  Session(SessionHost& host, SessionSink& sink, SessionOptions options, SessionId id = 0)
+      : Session(host, &sink, std::move(options), id) {}
+  // A standby has no sink.
+  Session(SessionHost& host, SessionSink* sink, SessionOptions options, SessionId id);
   ~Session() override;
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -194,6 +205,12 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // or parked.
   void Attach(SessionSink& sink, uint64_t received_through, Instant now);
 
+  // For a session of the broker itself that moves: its lanes accept no more than they have, and
+  // what its owner passes to the owner at the next node.
+  bool is_cut_off() const { return accepted_ != CutRange(); }
+  void set_cargo(std::string cargo);
+  std::string TakeCargo() { return std::exchange(cargo_, {}); }
+
   // Called by Sessions.
   // It has a number, by which it can be found until it is over.
   void Enter();
@@ -218,6 +235,21 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   SessionSink& sink() { return *sink_; }
 
  private:
+  friend class MoveIn;
+  friend class MoveOut;
+  friend class OutgoingMoves;
+  friend class Standbys;
+
+  // The two steps in which a standby becomes its client's session.
+  void Adopt(SessionOptions options, std::string cargo);
+  void Begin(SessionSink& sink, SessionId id);
+  void Accept(CutRange stamps);
+  // True: the session is moving out, and a subscription with this id has to wait.
+  bool Defers(uint32_t id) const;
+  // Tells of the messages that a subscription has missed, if it was repeated too late after a move.
+  void TellIfLate(const Subscription& subscription);
+  void TellLate(LiveLane& lane);
+
   // A live subscription travels in the lane that has the number of its policy. Lane 0 is that of
   // the default one and of nearly every session.
   LiveLane& LaneFor(OverflowPolicy policy);
@@ -264,6 +296,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   void Trim();
   void Count(const LiveLane::Pushed& pushed, Instant now);
   void Warn(LiveLane& lane, Instant now);
+  void FlushFrames(Instant now);
   void FlushNotices();
   void FlushSubscribeResults();
   void FlushLanes(Instant now);
@@ -272,7 +305,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
 
   SessionHost& host_;
   SessionSink* sink_;
-  const SessionId id_;
+  SessionId id_;
   SessionOptions options_;
   const Instant opened_at_;
   rights::Guard guard_;
@@ -283,6 +316,12 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   // What they take of the user's limit.
   rights::Share share_{rights::Limit::kSubscriptions};
   LiveLanes lanes_;
+  CutRange accepted_;
+  OwedGaps owed_gaps_;
+  std::unique_ptr<MoveOut> move_out_;
+  // While it exists, the live lanes send nothing.
+  std::unique_ptr<MoveIn> move_in_;
+  std::string cargo_;
   // Whose turn it is, so that a lane that never empties does not hold up the others.
   size_t next_lane_ = 0;
   // None: no subscription has a start.

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A session's connections come and go: attended, parked, over.
+// A session's connections come and go: attended, parked, moved, over.
 #include <utility>
 
 #include "broker/core/node/mutant.h"
+#include "broker/core/session/move_in.h"
+#include "broker/core/session/move_out.h"
 #include "broker/core/session/session.h"
 #include "common/check.h"
 
@@ -45,6 +47,8 @@ void Session::Retire() {
   if (retired_) return;
   host_.router.DeliverAll();
   retired_ = true;
+  if (move_out_ != nullptr) std::exchange(move_out_, nullptr)->OnSessionEnds();
+  move_in_.reset();
   LeaveSubscriptions();
   share_.Clear();
   replay_.reset();
@@ -143,6 +147,54 @@ void Session::Attach(SessionSink& sink, uint64_t received_through, Instant now) 
   sent_.Rewind(received_through);
   if (replay_ != nullptr) replay_->PumpAll();
   if (!Mutated(Mutant::kAttachDoesNotTouch)) Touch();
+}
+
+// ---- moves between nodes
+
+void Session::Adopt(SessionOptions options, std::string cargo) {
+  options_ = std::move(options);
+  guard_ = rights::Guard(options_.login);
+  cargo_ = std::move(cargo);
+}
+
+void Session::Begin(SessionSink& sink, SessionId id) {
+  sink_ = &sink;
+  id_ = id;
+  heard_at_ = sent_at_ = host_.context.now();
+  ForEachLane([this](LiveLane& lane) { lane.Wake(heard_at_); });
+  Touch();
+}
+
+void Session::Accept(CutRange stamps) {
+  accepted_ = stamps;
+  ForEachLane([stamps](LiveLane& lane) { lane.Accept(stamps); });
+}
+
+void Session::set_cargo(std::string cargo) {
+  if (move_out_ != nullptr) move_out_->set_cargo(std::move(cargo));
+}
+
+bool Session::Defers(uint32_t id) const {
+  // A node that is short of memory refuses the subscription instead.
+  return move_out_ != nullptr && move_out_->DefersSubscriptions() && !subscriptions_.contains(id) &&
+         host_.context.memory_level < MemoryLevel::kRefuseSubscribers;
+}
+
+void Session::TellIfLate(const Subscription& subscription) {
+  if (owed_gaps_.late.empty()) return;
+  const Lane& lane = subscription.lane();
+  const uint64_t key = SubscriptionKey(subscription.filter(), lane.policy(), lane.is_replay());
+  if (owed_gaps_.TakeLate(key, subscription.id())) TellLate(LaneFor(lane.policy()));
+}
+
+void Session::TellLate(LiveLane& lane) {
+  host_.context.node.moves.Count(MoveResult::kLateSubscription);
+  if (Mutated(Mutant::kLateSubscriptionGetsNoGap)) return;
+  // The client has dropped what the lane has sent, and the rest ends before the subscription
+  // begins.
+  const Gap gap = Gap::OfUnknownCount(GapCause::kReconnect);
+  lane.PushGapAtFront(gap);
+  lane.PushGap(gap);
 }
 
 }  // namespace belfry::core

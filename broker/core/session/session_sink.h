@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "broker/core/message/gap.h"
@@ -72,6 +73,8 @@ class SessionSink {
   // Asked with each tick while Node::partitioned. True: the session ends with OWNER_AWAY.
   virtual bool LeavesPartition() { return false; }
   virtual void SendGoAway(ErrorCode reason, uint32_t after_ms) = 0;
+  // The session can continue without a gap at the node with this address, if the client leaves now.
+  virtual void SendAwayTo(ErrorCode reason, const std::string& /*address*/) { SendGoAway(reason, 0); }
   virtual void SendNotice(ErrorCode code, uint32_t lane) = 0;
 
   // The connection is over for this reason. The sink ends its stream soon; within the call it parks

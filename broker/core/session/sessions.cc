@@ -1,15 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/core/session/sessions.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "broker/core/node/mutant.h"
+#include "broker/core/session/outgoing_moves.h"
+#include "broker/core/session/standbys.h"
 #include "common/check.h"
+#include "common/duration.h"
 
 namespace belfry::core {
 
+Sessions::Sessions(BrokerContext& context, Router& router, Ingress& ingress,
+                   ReplayLanes& replay_lanes, const LaneBounds& lane_bounds,
+                   std::function<void(const SessionDirectory::Place&)> end_elsewhere)
+    : context_(context),
+      host_{context, router, ingress, replay_lanes, lane_bounds},
+      end_elsewhere_(std::move(end_elsewhere)),
+      outgoing_moves_(std::make_unique<OutgoingMoves>(host_)),
+      standbys_(std::make_unique<Standbys>(host_)) {
+  router.OnCutCrossed([this](Cut stamp, Cut earlier) {
+    outgoing_moves_->OnCutCrossed(stamp, earlier);
+    standbys_->OnCutCrossed(stamp, earlier);
+  });
+}
+
 Sessions::~Sessions() {
+  standbys_->Close();
   parked_places_.clear();
   parked_.clear();  // each takes itself out
   BELFRY_CHECK(host_.sessions.empty());
@@ -32,9 +51,18 @@ std::unique_ptr<Session> Sessions::Open(SessionSink& sink, SessionOptions option
   if (admission.superseded && !Mutated(Mutant::kTakeoverKeepsOld)) {
     EndSuperseded(*admission.superseded);
   }
-  auto session = std::make_unique<Session>(host_, sink, std::move(options), admission.session);
+  std::unique_ptr<Session> session = standbys_->Claim(sink, options, admission.session);
+  if (session == nullptr) {
+    session = std::make_unique<Session>(host_, sink, std::move(options), admission.session);
+  }
   session->Enter();
   return session;
+}
+
+std::unique_ptr<Session> Sessions::OpenInternal(SessionSink& sink, SessionOptions options) {
+  options.knows_hidden = options.internal = true;
+  if (std::unique_ptr<Session> standby = standbys_->Claim(sink, options, 0)) return standby;
+  return std::make_unique<Session>(host_, sink, std::move(options));
 }
 
 void Sessions::EndSuperseded(const SessionDirectory::Place& older) {
@@ -157,21 +185,48 @@ void Sessions::Tick() {
 }
 
 void Sessions::GoAway(ErrorCode reason, Duration window) {
+  // A few sessions that move need not take the whole window.
+  constexpr Duration kMovesApartMax = std::chrono::milliseconds(1);
   leaving_ = reason;
-  const auto window_ms = std::chrono::duration_cast<std::chrono::milliseconds>(window).count();
+  window_ = window;
   for (size_t i = 0; i < host_.sessions.size(); ++i) {
     // Slots, so that a node's sessions do not all arrive elsewhere at once.
-    const auto slot_ms =
-        window_ms * static_cast<int64_t>(i) / static_cast<int64_t>(host_.sessions.size());
-    if (host_.sessions[i]->attended() && !host_.sessions[i]->retired()) {
-      host_.sessions[i]->sink().SendGoAway(reason, static_cast<uint32_t>(slot_ms));
-    }
+    const auto place = static_cast<int64_t>(i);
+    const Duration slot = window * place / static_cast<int64_t>(host_.sessions.size());
+    Session& session = *host_.sessions[i];
+    // The readers of consumer groups leave with their shards.
+    if (!session.attended() || session.retired() || session.options().internal) continue;
+    SendAway(session, slot, std::min(slot, kMovesApartMax * place));
   }
+  if (context_.node.moves.has_targets) outgoing_moves_->Begin();
+}
+
+void Sessions::AskToLeave(Session& session) { SendAway(session, Duration(0), Duration(0)); }
+
+void Sessions::SendAway(Session& session, Duration delay, Duration move_delay) {
+  constexpr Duration kMoveMax = std::chrono::seconds(3);
+  const bool can_move = context_.node.moves.has_targets && window_.count() > 0 &&
+                        !session.options().resume_token.empty();
+  if (!can_move) {
+    return session.sink().SendGoAway(leaving_, static_cast<uint32_t>(ToMilliseconds(delay)));
+  }
+  const Instant now = context_.now();
+  // The node stops after two windows, and a client whose move has failed still needs time to leave.
+  const Duration latest = std::min(move_delay + kMoveMax, window_ * 3 / 2);
+  outgoing_moves_->Add(session,
+                       {.reason = leaving_, .due = now + move_delay, .latest = now + latest});
+}
+
+void Sessions::Stay() {
+  leaving_ = ErrorCode::kNone;
+  outgoing_moves_->CancelQueued();
 }
 
 void Sessions::EndAll(ErrorCode reason) {
   while (!parked_.empty()) EndFirstParked();
+  standbys_->Close();
   for (Session* session : host_.sessions) session->End(reason);
+  outgoing_moves_->Close();
 }
 
 void Sessions::set_lane_bounds(const LaneBounds& bounds) {

@@ -26,16 +26,16 @@
 
 namespace belfry::core {
 
+class OutgoingMoves;
+class Standbys;
+
 class Sessions {
  public:
   // `end_elsewhere`: a session of another reactor, of which the client has a newer incarnation
   // here.
   Sessions(BrokerContext& context, Router& router, Ingress& ingress, ReplayLanes& replay_lanes,
            const LaneBounds& lane_bounds,
-           std::function<void(const SessionDirectory::Place&)> end_elsewhere)
-      : context_(context),
-        host_{context, router, ingress, replay_lanes, lane_bounds},
-        end_elsewhere_(std::move(end_elsewhere)) {}
+           std::function<void(const SessionDirectory::Place&)> end_elsewhere);
   ~Sessions();
   Sessions(const Sessions&) = delete;
   Sessions& operator=(const Sessions&) = delete;
@@ -43,14 +43,19 @@ class Sessions {
   SessionHost& host() { return host_; }
   const SessionHost& host() const { return host_; }
 
+  OutgoingMoves& outgoing_moves() { return *outgoing_moves_; }
+  Standbys& standbys() { return *standbys_; }
+
   // See Broker.
   std::unique_ptr<Session> Open(SessionSink& sink, SessionOptions options, ErrorCode* refused);
+  std::unique_ptr<Session> OpenInternal(SessionSink& sink, SessionOptions options);
   void Park(std::unique_ptr<Session> session);
   std::unique_ptr<Session> Claim(SessionId id, uint64_t received_through);
   bool End(SessionId id, ErrorCode reason);
   void EndAll(ErrorCode reason);
   void GoAway(ErrorCode reason, Duration window);
-  void Stay() { leaving_ = ErrorCode::kNone; }
+  void AskToLeave(Session& session);
+  void Stay();
   ErrorCode leaving() const { return leaving_; }
   const Session* Next(SessionId after) const;
   Session* Find(SessionId id) const;
@@ -65,6 +70,8 @@ class Sessions {
   void ShedMemory();
 
  private:
+  // Moves the session to another node after `move_delay`, or else asks it to leave after `delay`.
+  void SendAway(Session& session, Duration delay, Duration move_delay);
   void EndSuperseded(const SessionDirectory::Place& older);
   std::unique_ptr<Session> Unpark(SessionId id);
   void EndFirstParked();
@@ -78,6 +85,9 @@ class Sessions {
   const std::function<void(const SessionDirectory::Place&)> end_elsewhere_;
   // Set by GoAway.
   ErrorCode leaving_ = ErrorCode::kNone;
+  Duration window_{0};
+  const std::unique_ptr<OutgoingMoves> outgoing_moves_;
+  const std::unique_ptr<Standbys> standbys_;
   // In the order in which they were parked, which is the order in which their graces end.
   std::list<std::unique_ptr<Session>> parked_;
   absl::flat_hash_map<SessionId, std::list<std::unique_ptr<Session>>::iterator> parked_places_;

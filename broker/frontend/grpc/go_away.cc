@@ -17,15 +17,17 @@ void AddReachable(const std::string& endpoint, const rpc::PeerInfo& client,
 }
 
 v1::ServerFrame GoAwayFrame(const ServiceContext& context, const rpc::PeerInfo& client,
-                            ErrorCode reason, uint32_t after_ms, uint64_t turn) {
+                            ErrorCode reason, uint32_t after_ms, uint64_t turn, const std::string& first) {
   v1::ServerFrame frame;
   v1::GoAway& go_away = *frame.mutable_go_away();
   ToProto(reason, go_away.mutable_reason());
   go_away.set_after_ms(after_ms);
+  AddReachable(first, client, go_away.mutable_targets());
   const auto list = context.endpoints.Get();
   for (const auto* nodes : {&list->others, &list->fallbacks}) {
     for (size_t i = 0; i < nodes->size(); ++i) {
-      AddReachable((*nodes)[(turn + i) % nodes->size()], client, go_away.mutable_targets());
+      const std::string& node = (*nodes)[(turn + i) % nodes->size()];
+      if (node != first) AddReachable(node, client, go_away.mutable_targets());
     }
   }
   return frame;

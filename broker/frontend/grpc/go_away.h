@@ -21,9 +21,11 @@ namespace belfry::frontend::grpc {
 void AddReachable(const std::string& endpoint, const rpc::PeerInfo& client,
                   google::protobuf::RepeatedPtrField<std::string>* out);
 
-// `turn`: another one for each client, so that the next node does not get them all.
+// `turn`: another one for each client, so that the next node does not get them all. `first`: the
+// node that has the client's standby.
 v1::ServerFrame GoAwayFrame(const ServiceContext& context, const rpc::PeerInfo& client,
-                            ErrorCode reason, uint32_t after_ms, uint64_t turn);
+                            ErrorCode reason, uint32_t after_ms, uint64_t turn,
+                            const std::string& first = {});
 // Sends a client to these nodes of its own region. None: it can reach none of them.
 std::optional<v1::ServerFrame> GoHomeFrame(const std::vector<std::string>& nodes,
                                            const rpc::PeerInfo& client, uint64_t turn);

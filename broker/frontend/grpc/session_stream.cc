@@ -5,6 +5,7 @@
 
 #include "broker/api/login_attempt.h"
 #include "broker/api/trace_log.h"
+#include "broker/core/session/standbys.h"
 #include "broker/frontend/grpc/convert.h"
 #include "broker/frontend/grpc/deliver_writer.h"
 #include "broker/frontend/grpc/entry_limits.h"
@@ -220,6 +221,8 @@ void SessionStream::BeginSession(const v1::Hello& hello) {
     options.resume_token =
         WithHomeRegion(NewResumeToken(), hello.resume_token(), context_.endpoints.Get()->region);
     options.reconnected = !hello.resume_token().empty();
+    options.last_token = hello.resume_token();
+    options.last_frames = hello.received_through();
     options.heartbeat = context_.heartbeat;
     ErrorCode refused = ErrorCode::kNone;
     session_ = caller_->Open(*this, std::move(options), &refused);
@@ -234,7 +237,7 @@ void SessionStream::BeginSession(const v1::Hello& hello) {
     session_->set_login(caller_->login());
     session_->Attach(*this, hello.received_through(), broker_->now());
   }
-  if (broker_->leaving() != ErrorCode::kNone) SendGoAway(broker_->leaving(), 0);
+  if (broker_->leaving() != ErrorCode::kNone) broker_->AskToLeave(*session_);
   LogDebug(resumed ? "session resumed" : "session opened", "");
   home_ = HomeRegion::Of(session_->options().resume_token);
   if (!home_) return;
@@ -251,17 +254,23 @@ void SessionStream::CheckHome() {
 
 std::unique_ptr<core::Session> SessionStream::Resume(const v1::Hello& hello, bool* moving) {
   if (hello.resume_token().empty()) return nullptr;
-  const auto place = broker_->node().sessions.FindToResume(
-      {call_.peer().principal, hello.client_id(), hello.incarnation(), hello.resume_token()});
-  if (!place) return nullptr;
-  if (place->reactor == broker_->self()) {
-    return broker_->Claim(place->session, hello.received_through());
-  }
-  *moving = true;
-  reactor::Reactor& target = *context_.shared.reactors[place->reactor];
+  const core::SessionDirectory::Client client{call_.peer().principal, hello.client_id(),
+                                              hello.incarnation(), hello.resume_token()};
+  const core::Node& node = broker_->node();
+  const auto place = node.sessions.FindToResume(client);
+  if (!place && node.moves.standbys == 0) return nullptr;
+  const core::DestinationId reactor =
+      place ? place->reactor : core::Standbys::ReactorOf(node, hello.resume_token(), false);
+  *moving = reactor != broker_->self() || (!place && AwaitStandby(hello, client));
+  if (reactor != broker_->self()) MoveTo(reactor, hello);
+  return place && !*moving ? broker_->Claim(place->session, hello.received_through()) : nullptr;
+}
+
+void SessionStream::MoveTo(core::DestinationId reactor, const v1::Hello& hello) {
+  reactor::Reactor& target = *context_.shared.reactors[reactor];
   if (call_.MoveTo(target)) {
     moving_hello_ = hello;
-    return nullptr;
+    return;
   }
   ended_ = true;
   relay_ = rpc::RelayCall(call_, target, [&context = context_, hello](rpc::Call& relayed) {
@@ -272,7 +281,19 @@ std::unique_ptr<core::Session> SessionStream::Resume(const v1::Hello& hello, boo
     stream->UpdateReading();
     return stream;
   });
-  return nullptr;
+}
+
+bool SessionStream::AwaitStandby(const v1::Hello& hello,
+                                 const core::SessionDirectory::Client& client) {
+  const auto on_release = std::make_shared<std::function<void()>>([this, hello] {
+    on_release_.reset();
+    if (ended_) return;
+    BeginSession(hello);
+    UpdateReading();
+  });
+  if (!broker_->standbys().Await(client, on_release)) return false;
+  on_release_ = on_release;
+  return true;
 }
 
 void SessionStream::OnMoved() {
@@ -482,6 +503,10 @@ void SessionStream::SendGoAway(ErrorCode reason, uint32_t after_ms) {
   Send(GoAwayFrame(context_, call_.peer(), reason, after_ms, session_->id()));
 }
 
+void SessionStream::SendAwayTo(ErrorCode reason, const std::string& address) {
+  Send(GoAwayFrame(context_, call_.peer(), reason, 0, session_->id(), address));
+}
+
 void SessionStream::SendNotice(ErrorCode code, uint32_t lane) {
   v1::ServerFrame frame;
   ToProto(code, frame.mutable_notice()->mutable_error());
@@ -539,7 +564,7 @@ void SessionStream::End(const Status& status) {
 void SessionStream::UpdateReading() {
   if (ended_ || moving_hello_) return;
   const bool reading =
-      intake_open_ && call_.writable() && (session_ == nullptr || !session_->backlogged());
+      intake_open_ && call_.writable() && on_release_ == nullptr && (session_ == nullptr || !session_->backlogged());
   if (reading == reading_) return;
   reading_ = reading;
   if (session_ != nullptr) session_->set_listening(reading);

@@ -9,6 +9,7 @@
 // A Hello that resumes a session of another reactor moves the whole connection there first. A
 // proxy's connection has other calls, and stays: then a stream on that reactor serves the call
 // through a relay.
+// The same goes for a Hello that claims a standby, which then waits until that is released.
 // When the stream breaks, the session is parked for its client to come back.
 //
 // Reading stops while the stream's output is full, the reactor's intake is closed or the session is
@@ -19,6 +20,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -58,6 +60,7 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   void OnPublishesSettled() override { UpdateReading(); }
   void OnEndpointsChanged() override;
   void SendGoAway(ErrorCode reason, uint32_t after_ms) override;
+  void SendAwayTo(ErrorCode reason, const std::string& address) override;
   void SendNotice(ErrorCode code, uint32_t lane) override;
   void Close(ErrorCode reason) override;
   std::unique_ptr<core::Session> Yield() override;
@@ -77,8 +80,11 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   uint64_t LoginEndsMs() const;
   void BeginSession(const v1::Hello& hello);
   // The session that the Hello asks for, if this reactor has it. Null with `*moving` set: it is on
-  // another, and the connection or a relay is on its way there.
+  // another, and the connection or a relay is on its way there; or the Hello waits for its standby.
   std::unique_ptr<core::Session> Resume(const v1::Hello& hello, bool* moving);
+  void MoveTo(core::DestinationId reactor, const v1::Hello& hello);
+  // Returns true if the Hello has to wait for the release of its standby.
+  bool AwaitStandby(const v1::Hello& hello, const core::SessionDirectory::Client& client);
   void SendWelcome(bool resumed);
   // Where clients reach the cluster, if it was not told since it has changed.
   template <class Frame>
@@ -105,6 +111,8 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   std::optional<reactor::Timer> hello_timer_;
   // While the connection moves to the reactor of the session that it resumes.
   std::optional<v1::Hello> moving_hello_;
+  // While the Hello waits for its standby.
+  std::shared_ptr<std::function<void()>> on_release_;
   // If another reactor serves the call. This stream has ended then.
   std::unique_ptr<rpc::CallHandler> relay_;
   // From the Hello on.

@@ -48,7 +48,8 @@ class HostClient final : private core::SessionSink {
   void SendAttached(uint32_t lane, const core::TopicAttached& attached) override;
   void SendGap(uint32_t lane, const core::Gap& gap) override;
   void SendHeartbeat() override {}
-  void SendGoAway(ErrorCode, uint32_t) override { Fail("is asked to leave"); }
+  // It stays with a node that is drained.
+  void SendGoAway(ErrorCode, uint32_t) override {}
   void SendNotice(ErrorCode, uint32_t) override {}
   void Close(ErrorCode) override { Fail("loses its session"); }
 

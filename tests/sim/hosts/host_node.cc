@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/core/session/standbys.h"
 #include "broker/replicas/known_groups.h"
 #include "common/check.h"
 #include "tests/sim/settings/rules_at_start.h"
@@ -65,6 +66,7 @@ HostNode::HostNode(HandDrivenCluster::Node& node, Options options)
 // As daemon::Application stops, except that reactor 0 does no work meanwhile.
 HostNode::~HostNode() {
   client_.reset();
+  broker().standbys().Close();
   topics_->StopCopies();
   topics_->Stop();
   node_.mesh->membership().Leave();
@@ -95,6 +97,13 @@ void HostNode::Join() {
 
 void HostNode::ReplaceClient(const std::string& name) {
   client_ = std::make_unique<HostClient>(node_.core.broker(), name, options_.truth);
+}
+
+void HostNode::Drain() {
+  is_drained_ = true;
+  AnnounceService();
+  topics_->replicas()->StepDown();
+  broker().GoAway(ErrorCode::kShuttingDown, std::chrono::milliseconds(2500));
 }
 
 bool HostNode::Run() {
@@ -145,7 +154,7 @@ void HostNode::CheckReplicaCounts() {
 
 void HostNode::AnnounceService() {
   peer::v1::Service service;
-  service.set_clients(client_ != nullptr);
+  service.set_clients(client_ != nullptr && !is_drained_);
   topics_->FillService(service);
   node_.mesh->SetService(std::move(service));
 }

@@ -51,6 +51,8 @@ class HostNode final : public test::HandDrivenCluster::Extension,
   HostClient* client() const { return client_.get(); }
   // The new client reads all topics from their beginning.
   void ReplaceClient(const std::string& name);
+  // As at a planned stop: the node's sessions and shards leave at the same time.
+  void Drain();
 
  private:
   class Inbox;
@@ -77,6 +79,7 @@ class HostNode final : public test::HandDrivenCluster::Extension,
   std::optional<NodeStores> stores_;
   std::unique_ptr<replicas::SharedTopics> topics_;
   std::unique_ptr<HostClient> client_;
+  bool is_drained_ = false;
   Instant ticked_{};
   Instant broker_ticked_{};
 };

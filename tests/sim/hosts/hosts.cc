@@ -19,6 +19,7 @@
 #include "tests/sim/hosts/host_node.h"
 #include "tests/sim/resume/room_clients.h"
 #include "tests/sim/scheduler.h"
+#include "tests/sim/session_moves/moving_client.h"
 
 namespace belfry::sim {
 namespace {
@@ -40,7 +41,7 @@ class HostCluster {
     if (random_.OneIn(5)) ids_.emplace_back("e");
     cluster_.seeds.clear();
     for (const std::string& id : seeds_) cluster_.seeds.push_back(HandDrivenCluster::AddressOf(id));
-    cluster_.shares_logs = true;
+    cluster_.shares_logs = cluster_.has_client_addresses = true;
     cluster_.extend = [this](HandDrivenCluster::Node& node, const std::string& id) {
       return MakeNode(node, id);
     };
@@ -49,6 +50,7 @@ class HostCluster {
     }
   }
   ~HostCluster() {
+    movers_.clear();
     for (const auto& [id, node] : nodes_) rooms_.OnBrokerEnds(node->broker());
     for (const auto& [id, node] : nodes_) cluster_.Kill(id);
   }
@@ -75,6 +77,8 @@ class HostCluster {
     ReadAgain();
     FailOver();
     HandOver();
+    HandOverWithFaults();
+    if (!live_.problem().empty()) truth_.Fail(live_.problem());
     result_.problem = truth_.problem().empty() ? rooms_.history().problem() : truth_.problem();
     result_.gaps = rooms_.gaps();
     result_.acknowledged = truth_.acknowledged();
@@ -104,6 +108,10 @@ class HostCluster {
       scheduler_.RunOthers(random_.Between(10, 500));
       for (const auto& [id, node] : cluster_.nodes) node->Turn();
       scheduler_.RunPreemptibly([this] { cluster_.network.Deliver(); });
+      for (MovingClient& mover : movers_) {
+        while (mover.StepUp() || mover.StepDown()) {
+        }
+      }
     }
   }
   // `lacks` says what is missing; empty: nothing.
@@ -139,6 +147,9 @@ class HostCluster {
   // next process gets the files as they were before.
   void Kill(const std::string& id) {
     if (!nodes_.contains(id)) return;
+    for (MovingClient& mover : movers_) {
+      if (mover.node_id() == id) mover.Break(/*parks=*/false);
+    }
     rooms_.OnBrokerEnds(nodes_.extract(id).mapped()->broker());
     Note(id, "is killed");
     ++result_.kills;
@@ -344,7 +355,8 @@ class HostCluster {
       if (goes_on()) rooms_.EndRound([this] { Tick(); });
     }
   }
-  // A node gives up its shards, as before a planned stop. Even plain clients must not notice.
+  // A node gives up its shards and sessions, as at a planned stop. Even plain clients must not
+  // notice.
   void HandOver() {
     if (!(truth_.problem() + rooms_.history().problem()).empty()) return;
     std::list<HostClient> clients;
@@ -352,14 +364,18 @@ class HostCluster {
       rooms_.OnBrokerEnds(node->broker());
       clients.emplace_back(node->broker(), id + "-plain", truth_, HostClient::Kind::kPlain);
     }
-    replicas::ReplicaHost& leaving = *nodes_.at(AnyId())->topics().replicas();
-    leaving.StepDown();
+    drained_ = AnyId();
+    AddMovers(drained_);
+    const replicas::ReplicaHost& leaving = *nodes_.at(drained_)->topics().replicas();
+    nodes_.at(drained_)->Drain();
     TickUntil([&]() -> std::string {
-      std::string lacks = leaving.leads_any() ? "a node keeps its shards" : "";
+      std::string lacks = leaving.leads_any() ? "a node keeps its shards" : LacksOfMovers(drained_);
+      const bool is_changing = !lacks.empty();
+      if (is_changing) PublishLive();
       auto node = nodes_.begin();
       for (HostClient& client : clients) {
         client.KeepAlive((node++)->second->broker().now());
-        if (leaving.leads_any()) client.Publish(TopicOf(random_.Below(topics_)), 1);
+        if (is_changing) client.Publish(TopicOf(random_.Below(topics_)), 1);
         lacks += client.Lacks();
         if (const ErrorCode error = client.TakeError(); error != ErrorCode::kNone) {
           truth_.Fail(
@@ -368,6 +384,61 @@ class HostCluster {
       }
       return lacks.empty() ? Unfinished() : lacks;
     });
+    CheckMovers();
+    for (const auto& [id, node] : nodes_) {
+      result_.whole_moves += node->broker().node().moves.results.front();
+    }
+  }
+  // The moves of sessions meet elections.
+  void HandOverWithFaults() {
+    if (!truth_.problem().empty() || movers_.empty()) return;
+    Kill(drained_);
+    live_.set_calm(false);
+    Heal();
+    const std::string leaving = movers_.front().node_id();
+    if (!truth_.problem().empty() || leaving.empty()) return;
+    const std::string victim = AnyId();
+    // The drain begins just before the kill, or while the others elect new leaders.
+    const size_t killed_at = 2;
+    const size_t drained_at = random_.OneIn(2) ? random_.Below(3) : random_.Below(50);
+    for (size_t step = 0; step < 120; ++step) {
+      if (step == drained_at && nodes_.contains(leaving)) nodes_.at(leaving)->Drain();
+      if (step == killed_at) Kill(victim);
+      for (const std::string& id : ids_) Publish(id, topics_);
+      PublishLive();
+      Tick();
+    }
+    Kill(leaving);
+    Heal();
+    CheckMovers();
+  }
+  void AddMovers(const std::string& id) {
+    for (const char* const name : {"first", "second"}) {
+      MovingClient& mover = movers_.emplace_back(cluster_, live_, random_, name);
+      mover.Prefer(id);
+      mover.Subscribe({FilterKind::kWildcard, "log.>"}, core::OverflowPolicy::kDropOldest);
+      mover.Subscribe({FilterKind::kLiteral, "live.all"}, core::OverflowPolicy::kDropOldest);
+    }
+    TickUntil([this] { return LacksOfMovers(""); });
+    RequirePublishes();
+  }
+  void PublishLive() {
+    for (MovingClient& mover : movers_) mover.Publish("live.all");
+  }
+  std::string LacksOfMovers(const std::string& leaving) const {
+    for (const MovingClient& mover : movers_) {
+      if (mover.node_id().empty() || mover.node_id() == leaving) return "a client has not moved";
+      if (leaving.empty() && !mover.is_idle()) return "a client that has moved is not confirmed";
+    }
+    return "";
+  }
+  // The next message of each log shows whether one is missing before it.
+  void CheckMovers() {
+    TickUntil([this] { return LacksOfMovers(""); });
+    RequirePublishes();
+    for (int step = 0; step < 10; ++step) Tick();
+    if (!truth_.problem().empty()) return;
+    for (MovingClient& mover : movers_) mover.CheckEnd();
   }
 
   bool HasNewLeaders() {
@@ -410,6 +481,9 @@ class HostCluster {
   std::map<std::string, HostNode*> nodes_;
   HandDrivenCluster cluster_;
   RoomClients rooms_{cluster_.clock, random_, [this] { return AnyBroker(); }};
+  LiveTruth live_;
+  std::list<MovingClient> movers_;
+  std::string drained_;
   // Of the rooms, at the last step.
   std::string leaders_;
 };

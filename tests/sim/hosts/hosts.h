@@ -9,8 +9,8 @@
 // The clients of resume/room_clients.h use topics that expire and are forgotten, some in memory.
 //
 // When the faults end, the cluster has to become healthy by itself, take every publish, and accept
-// the next changes of nodes and copies. Last, a node hands its shards over, which no client may
-// notice.
+// the next changes of nodes and copies. Last, a node hands its shards and its sessions over, which
+// no client may notice; and another does so while a third is killed, which may cost a gap.
 //
 // Threads: one run at a time. The same seed does the same each time.
 #pragma once
@@ -31,6 +31,8 @@ struct HostsResult {
   size_t lost_disks = 0;
   // That the readers of rooms got.
   size_t gaps = 0;
+  // Sessions that have moved without a gap.
+  size_t whole_moves = 0;
   // The next random number. It differs between runs whose threads took other turns.
   uint64_t schedule = 0;
 };

@@ -34,6 +34,7 @@ TEST(Hosts, KeepWhatWasAcknowledged) {
     if (seed == 2) ExpectSameSchedule(seed, result);
     all.acknowledged += result.acknowledged;
     all.changes += result.changes;
+    EXPECT_GE(result.whole_moves, 2u);
     all.kills += result.kills;
     all.lost_disks += result.lost_disks;
   }

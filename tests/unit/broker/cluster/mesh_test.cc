@@ -145,6 +145,33 @@ TEST_F(MeshTest, APeerThatDoesNotAcknowledgeIsCutOff) {
   EXPECT_THAT(ben.sink.Take(), ElementsAre(kUnknownGap, "t=1"));
 }
 
+TEST_F(MeshTest, APeerThatLearnsOfSomeSubscriptionsLateSendsNoRecordAheadOfTheirGap) {
+  town_.StartTogether({"a", "b"});
+  Client ben(node("b").core.broker());
+  ben.Subscribe(1, Literal("t"));
+  node("b").Turn();
+  // Node a takes the subscription in, and freezes before it has acknowledged that.
+  town_.network.Deliver(PeerStream::kControl);
+  for (Duration passed{0}; passed < seconds(4); passed += milliseconds(50)) {
+    node("b").core.clock.Advance(milliseconds(50));
+    node("b").mesh->Tick();
+    node("b").Turn();
+  }
+  ben.Subscribe(2, Literal("u"));
+  node("b").Turn();
+  EXPECT_THAT(ben.sink.Take(), ElementsAre("subscribed 1", "subscribed 2"));
+  node("a").Publish("t", "1");
+  // On the next connection, the record overtakes the acknowledgement.
+  for (int step = 0; step < 20; ++step) {
+    town_.Tick();
+    for (const char* id : {"a", "b"}) node(id).Turn();
+    town_.network.Deliver(PeerStream::kRecords);
+    node("b").Turn();
+    town_.network.Deliver();
+  }
+  EXPECT_THAT(ben.sink.Take(), ElementsAre(kUnknownGap, "t=1", kUnknownGap));
+}
+
 // ---- breaks
 
 TEST_F(MeshTest, AShortBreakLosesNothingAndDoublesNothing) {

@@ -36,7 +36,7 @@ class LateRecordsTest : public testing::Test {
   RecordOrder::Verdict Check(const std::string& topic, Position at, int64_t time_unix_us = 0) {
     const Ref<Record> record = Record::Encode(test::Message(topic, "x"), {time_unix_us});
     record->Place(at);
-    return late_.Check(*record, interest_version_);
+    return late_.Check(*record, interest_version_, /*cut=*/0);
   }
 
   ReplicatedTopics catalog_;

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the reactors of a node and its mesh share about sessions that move between nodes.
+//
+// Threads: Thread-safe, but for `mover`, which is Confined to reactor 0.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace belfry::core {
+
+// The same numbers as in peer::v1::EndedMove.
+enum class MoveResult : uint8_t {
+  kWhole,
+  // The client gets a gap, because:
+  kNoTarget,
+  kOldNode,
+  kNodeUnreachable,
+  kLimit,
+  kSlowClient,
+  kLoss,
+  kNotClaimed,
+  kLateSubscription,
+  // The session has ended by itself, or waits for another attempt. Not counted.
+  kCancelled,
+};
+// For metrics, in that order.
+inline constexpr std::array<std::string_view, 9> kMoveCauses = {
+    "none",        "no_target", "old_node",    "node_unreachable", "limit",
+    "slow_client", "loss",      "not_claimed", "late_subscription"};
+
+struct EndedMove;
+
+// Runs the steps of a move that involve other nodes. broker/cluster implements it.
+class SessionMover {
+ public:
+  virtual void OnMovesDue() = 0;
+  virtual void OnMoveEnded(EndedMove move) = 0;
+
+ protected:
+  ~SessionMover() = default;
+};
+
+struct SessionMoves {
+  void Count(MoveResult result) {
+    if (result != MoveResult::kCancelled) ++results.at(static_cast<size_t>(result));
+  }
+
+  // Null: the node is in no cluster.
+  SessionMover* mover = nullptr;
+  // Another node takes clients.
+  std::atomic<bool> has_targets{false};
+  // Moves from this node that have not ended, or whose targets have not been told so.
+  std::atomic<size_t> outgoing{0};
+  // Standby sessions, and those of them that are claimed and still hold their messages back.
+  std::atomic<size_t> standbys{0};
+  std::atomic<size_t> arriving{0};
+  std::array<std::atomic<uint64_t>, kMoveCauses.size()> results{};
+};
+
+}  // namespace belfry::core
