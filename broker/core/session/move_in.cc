@@ -46,9 +46,15 @@ class MoveIn::PlaceholderLane final : public Lane {
   const bool is_of_replay_;
 };
 
-MoveIn::MoveIn(Session& session, Standbys& standbys) : session_(session), standbys_(standbys) {}
+MoveIn::MoveIn(Session& session, Standbys& standbys) : session_(session), standbys_(standbys) {
+  // To operators, a standby is a session that waits for its client.
+  if (!session_.options_.internal) session_.host_.context.counters.sessions_parked.Add();
+}
 
 MoveIn::~MoveIn() {
+  if (!session_.options_.internal && claimed_at_ == Instant::max()) {
+    session_.host_.context.counters.sessions_parked.Subtract();
+  }
   for (const auto& placeholder : placeholders_) {
     session_.host_.router.Remove(*placeholder, is_counted_);
   }
@@ -133,6 +139,7 @@ bool MoveIn::Claim() {
   subscriptions_.Clear();
   SetCounted(true);
   claimed_at_ = session_.host_.context.now();
+  if (!session_.options_.internal) session_.host_.context.counters.sessions_parked.Subtract();
   return true;
 }
 

@@ -42,6 +42,9 @@ class Standbys {
   // counts the links that peers have begun to this node: a new peer has taken no part in the cut.
   void Release(EndedMove move, uint64_t links);
 
+  bool Has(const SessionDirectory::Client& client) {
+    return Find(client, /*internal=*/false) != standbys_.end();
+  }
   // Returns true if the client has to wait for its standby's release. `wake` is called then, if it
   // still exists.
   using Wake = std::shared_ptr<std::function<void()>>;

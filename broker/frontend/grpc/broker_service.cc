@@ -52,7 +52,10 @@ void AddBrokerService(rpc::ServiceTable& table, const ServiceContext& context) {
              .window_grows = true},
             [&context](rpc::Call& call) -> Handler {
               const ErrorCode closed = context.shared.closed.load(std::memory_order_relaxed);
-              if (closed != ErrorCode::kNone) return RefuseSession(context, call, closed);
+              // Only the Hello shows whether the client has a standby here.
+              const bool may_have_standby =
+                  closed == ErrorCode::kNodeDrained && context.broker(call.reactor()).node().moves.standbys != 0;
+              if (closed != ErrorCode::kNone && !may_have_standby) return RefuseSession(context, call, closed);
               return std::make_unique<SessionStream>(context, call);
             });
   table.Add("/belfry.v1.Broker/Publish", {.receive_bytes_max = context.frame_bytes_max},

@@ -14,6 +14,7 @@
 #include "broker/frontend/grpc/publish_decoder.h"
 #include "broker/frontend/grpc/resume_token.h"
 #include "common/duration.h"
+#include "common/random_id.h"
 #include "common/topic/topic.h"
 #include "net/rpc/relayed_call.h"
 #include "net/rpc/typed_method.h"
@@ -213,6 +214,11 @@ void SessionStream::BeginSession(const v1::Hello& hello) {
   session_ = Resume(hello, &moving);
   if (moving) return;
   const bool resumed = session_ != nullptr;
+  if (!resumed && context_.shared.closed == ErrorCode::kNodeDrained &&
+      !broker_->standbys().Has(ClientOf(hello))) {
+    Send(GoAwayFrame(context_, call_.peer(), ErrorCode::kNodeDrained, 0, RandomId()));
+    return End(ToStatus(ErrorCode::kNodeDrained));
+  }
   if (!resumed) {
     core::SessionOptions options;
     options.client_id = hello.client_id();
@@ -252,10 +258,13 @@ void SessionStream::CheckHome() {
   frame ? Send(*frame) : home_timer_->StartOnce(HomeRegion::kCheckEvery);
 }
 
+core::SessionDirectory::Client SessionStream::ClientOf(const v1::Hello& hello) const {
+  return {call_.peer().principal, hello.client_id(), hello.incarnation(), hello.resume_token()};
+}
+
 std::unique_ptr<core::Session> SessionStream::Resume(const v1::Hello& hello, bool* moving) {
   if (hello.resume_token().empty()) return nullptr;
-  const core::SessionDirectory::Client client{call_.peer().principal, hello.client_id(),
-                                              hello.incarnation(), hello.resume_token()};
+  const core::SessionDirectory::Client client = ClientOf(hello);
   const core::Node& node = broker_->node();
   const auto place = node.sessions.FindToResume(client);
   if (!place && node.moves.standbys == 0) return nullptr;

@@ -79,6 +79,7 @@ class SessionStream final : public rpc::CallHandler, public core::SessionSink, p
   // 0: never.
   uint64_t LoginEndsMs() const;
   void BeginSession(const v1::Hello& hello);
+  core::SessionDirectory::Client ClientOf(const v1::Hello& hello) const;
   // The session that the Hello asks for, if this reactor has it. Null with `*moving` set: it is on
   // another, and the connection or a relay is on its way there; or the Hello waits for its standby.
   std::unique_ptr<core::Session> Resume(const v1::Hello& hello, bool* moving);

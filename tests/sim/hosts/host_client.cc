@@ -112,6 +112,7 @@ void HostClient::ReadLive(const core::Record& record) {
 
 void HostClient::SendDeliver(uint32_t lane, std::span<const core::Parcel> parcels) {
   core::ForEachRecord(parcels, [&](const core::Record& record) {
+    if (record.topic() == kLiveTopic) return;
     if (lane == static_cast<uint32_t>(kLiveOnLogs)) return ReadLive(record);
     Read(record.bytes(), record.position().offset);
   });

@@ -19,6 +19,9 @@ namespace belfry::sim {
 
 class HostClient final : private core::SessionSink {
  public:
+  // Only clients that move use it.
+  static constexpr const char* kLiveTopic = "live.all";
+
   // kPlain has no producer id and subscribes live, like a client of the Redis listener. It reports
   // only its outcomes and gaps.
   enum class Kind : uint8_t { kLibrary, kPlain };

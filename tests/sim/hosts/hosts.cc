@@ -417,13 +417,14 @@ class HostCluster {
       MovingClient& mover = movers_.emplace_back(cluster_, live_, random_, name);
       mover.Prefer(id);
       mover.Subscribe({FilterKind::kWildcard, "log.>"}, core::OverflowPolicy::kDropOldest);
-      mover.Subscribe({FilterKind::kLiteral, "live.all"}, core::OverflowPolicy::kDropOldest);
+      mover.Subscribe({FilterKind::kLiteral, HostClient::kLiveTopic},
+                      core::OverflowPolicy::kDropOldest);
     }
     TickUntil([this] { return LacksOfMovers(""); });
     RequirePublishes();
   }
   void PublishLive() {
-    for (MovingClient& mover : movers_) mover.Publish("live.all");
+    for (MovingClient& mover : movers_) mover.Publish(HostClient::kLiveTopic);
   }
   std::string LacksOfMovers(const std::string& leaving) const {
     for (const MovingClient& mover : movers_) {

@@ -145,7 +145,10 @@ TEST_F(SessionMove, AStandbyCountsForItsUserUntilItExpires) {
   Leave();
   EXPECT_EQ(std::pair(usage->connections.load(), usage->subscriptions.load()), std::pair(1ul, 1ul));
   EXPECT_EQ(town_.nodes.at("a")->Publish("news", "counted once").subscribers, 1u);
+  // It must not hold up a drain of its node.
+  EXPECT_EQ(broker("b").counters().sessions_parked.value(), 1u);
   town_.Run(std::chrono::seconds(6));
+  EXPECT_EQ(broker("b").counters().sessions_parked.value(), 0u);
   EXPECT_EQ(usage->connections + usage->subscriptions, 0u);
   EXPECT_EQ(node("a").interest.size() + node("b").interest.size(), 0u);
   EXPECT_EQ(Counted(MoveResult::kNotClaimed), 1u);
