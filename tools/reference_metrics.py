@@ -16,7 +16,8 @@ from reference_markdown import ROOT, inline, table
 # The part of the page for each word after "belfry_".
 PARTS = {"core": "messages", "store": "store", "holders": "store", "group": "consumer groups", "cluster": "cluster",
          "copies": "replication", "rpc": "grpc", "small": "grpc", "tls": "auth", "web": "http", "redis": "redis",
-         "auth": "auth", "region": "cluster", "pusher": "websockets", "daemon": "process", "process": "process"}
+         "auth": "auth", "region": "cluster", "session": "cluster", "pusher": "websockets", "daemon": "process",
+         "process": "process"}
 
 
 class Metric(NamedTuple):

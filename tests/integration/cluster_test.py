@@ -260,8 +260,6 @@ class Cluster(ClusterCase):
         a, b = self.join("a", "b")
         sub = self.subscribe(a, "town")
         self.assertEqual(self.ok("node", "drain", "a", "--server", b.server), "a is drained\n")
-        gap = self.next_event(sub)
-        self.assertEqual((gap["type"], gap["cause"]), ("gap", "reconnect"))
         ready, why = a.readiness()
         self.assertFalse(ready)
         self.assertIn("belfry node undrain a", why)
@@ -269,7 +267,7 @@ class Cluster(ClusterCase):
         # It knows no other node, and is told.
         self.of(a, "pub", "elsewhere", "x")
         self.of(b, "pub", "town", "moved")
-        self.assertEqual(self.next_event(sub)["payload"], "moved")
+        self.assertEqual(self.next_event(sub).get("payload"), "moved", "with no gap before it")
         self.assertIn("nowhere to go", self.fails(1, "node", "drain", "b", "--server", b.server))
         self.assertEqual(self.of(b, "node", "undrain", "a"), [{"node": "a", "drained": False, "left": 0}])
         self.assertTrue(a.readiness()[0])
@@ -280,9 +278,10 @@ class Cluster(ClusterCase):
         a = self.start("a", sets=["session.drain_window=1h"])
         b = self.start("b", a.peer)
         self.await_states(b, a="up", b="self")
-        # The first of each core leaves at once, the next has half of the window.
-        for _ in range(os.cpu_count() + 1):
-            self.subscribe(a, "town")
+        # A client that does not leave keeps the node from exiting.
+        sub = self.subscribe(a, "town")
+        sub.send_signal(signal.SIGSTOP)
+        self.addCleanup(sub.send_signal, signal.SIGCONT)
         a.process.terminate()
 
         def nowhere_to_go():
