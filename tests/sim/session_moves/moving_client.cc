@@ -44,7 +44,7 @@ void MovingClient::CheckEnd() {
 // ---- the network
 
 bool MovingClient::StepUp() {
-  if (phase_ == Phase::kAway) return Dial();
+  if (phase_ == Phase::kAway) return dials_ && Dial();
   if (up_.empty() || on_release_ != nullptr) return false;
   const Frame frame = std::move(up_.front());
   up_.pop_front();
@@ -150,14 +150,18 @@ void MovingClient::OnGoAway(const std::string& address) {
   LiveTruth::Note(fmt::format("{} is sent to '{}'", name_, address));
   if (phase_ != Phase::kLive || std::exchange(ignores_go_away_, false)) return;
   phase_ = Phase::kLeaving;
-  for (const auto& [id, node] : cluster_.nodes) {
-    if (node->address == address) preferred_ = id;
-  }
+  PreferAddress(address);
   if (std::exchange(misses_target_, false)) preferred_.clear();
   up_.emplace_back([this] {
     session_.reset();
     down_.emplace_back([this] { OnEnd(); });
   });
+}
+
+void MovingClient::PreferAddress(const std::string& address) {
+  for (const auto& [id, node] : cluster_.nodes) {
+    if (node->address == address) preferred_ = id;
+  }
 }
 
 void MovingClient::OnEnd() {
@@ -232,6 +236,12 @@ void MovingClient::SendGap(uint32_t lane, const core::Gap& gap) {
 }
 
 void MovingClient::SendAwayTo(ErrorCode /*reason*/, const std::string& address) {
+  if (std::exchange(loses_last_frames_, false)) {
+    down_.emplace_front([this, address] {
+      PreferAddress(address);
+      OnEnd();
+    });
+  }
   down_.emplace_back([this, address] { OnGoAway(address); });
 }
 

@@ -50,6 +50,10 @@ class MovingClient final : private core::SessionSink {
   // The next GoAway's target is not dialled, or the next GoAway is ignored.
   void MissTarget() { misses_target_ = true; }
   void IgnoreGoAway() { ignores_go_away_ = true; }
+  // The connection breaks when the next GoAway is sent, and the client happens to dial its target.
+  void LoseLastFrames() { loses_last_frames_ = true; }
+  // False: once away, the client stays away.
+  void set_dials(bool dials) { dials_ = dials; }
   // Each passes one frame, or dials. False: there was nothing to do.
   bool StepUp();
   bool StepDown();
@@ -78,6 +82,7 @@ class MovingClient final : private core::SessionSink {
   void OnMessage(uint32_t lane, const LiveTruth::Message& message);
   void OnGap(uint32_t lane, const core::Gap& gap);
   void OnGoAway(const std::string& address);
+  void PreferAddress(const std::string& address);
   void OnEnd();
 
   // The broker's end.
@@ -119,6 +124,8 @@ class MovingClient final : private core::SessionSink {
   std::string preferred_;
   bool misses_target_ = false;
   bool ignores_go_away_ = false;
+  bool loses_last_frames_ = false;
+  bool dials_ = true;
 
   std::string node_id_;
   std::deque<Frame> up_;

@@ -74,6 +74,14 @@ class World {
     size_t speed;
     std::function<void()> run;
   };
+  // What stands still.
+  struct Stalls {
+    // Of all actions.
+    size_t percent = 0;
+    // The questions to this node, and all reactors of that node but the first.
+    std::string questions_to{};
+    std::string reactors_of{};
+  };
 
   template <class Range>
   auto& AnyOf(Range& range) {
@@ -174,6 +182,11 @@ class World {
     truth_.OnCounted(topic, node.Publish(topic, payload, reactor).subscribers);
   }
   void Commit() {
+    // Without faults, interest reaches a node sooner than the leadership of a shard does.
+    if (std::exchange(is_leader_new_, false) && is_calm_) {
+      town_.network.Deliver(PeerStream::kControl);
+      TurnOf(leader_, 0);
+    }
     if (next_leader_.empty() && town_.nodes.at(leader_)->mesh->ready()) {
       logs_.at(leader_)->Commit(truth_.Commit(kLog));
     }
@@ -193,7 +206,9 @@ class World {
     if (!next_leader_.empty()) return;
     next_leader_ = AnyNode();
     const auto on_answer = [this, term = term_, missing = std::make_shared<int>(2)] {
-      if (--*missing == 0 && term == term_) leader_ = std::exchange(next_leader_, {});
+      if (--*missing != 0 || term != term_) return;
+      leader_ = std::exchange(next_leader_, {});
+      is_leader_new_ = true;
     };
     town_.nodes.at(leader_)->mesh->AskCounts(on_answer);
     town_.nodes.at(leader_)->mesh->AskArrival(on_answer);
@@ -216,10 +231,15 @@ class World {
     if (dice == 5) client.IgnoreGoAway();
     if (dice == 6) StartMissing();
     if (dice == 7 && drained_.size() + 2 < town_.nodes.size() && !drained_.contains(id)) Drain(id);
+    if (dice == 9 && town_.nodes.size() > 2 && !drained_.contains(id)) {
+      Remove(id);
+      Start(id);
+    }
     if (dice != 8 || drained_.empty()) return;
     client.Break(/*parks=*/false);
     client.Prefer(*drained_.begin());
   }
+  bool HasFault(size_t kind) const { return !is_calm_ && std::ranges::count(faults_, kind) != 0; }
   void StartMissing() {
     for (const std::string& id : ids_) {
       if (!town_.nodes.contains(id)) Start(id);
@@ -233,14 +253,15 @@ class World {
     node.core.Turn(reactor);
     if (reactor == 0) node.mesh->EndTurn();
   }
-  // What can happen next. `stalls`: so many in a hundred of them stand still.
-  std::vector<Action> Actions(size_t stalls) {
+  // What can happen next.
+  std::vector<Action> Actions(const Stalls& stalls) {
     std::vector<Action> actions;
     const auto add = [&](size_t speed, std::function<void()> run) {
-      if (!random_.Percent(stalls)) actions.push_back({speed << random_.Below(3), std::move(run)});
+      if (!random_.Percent(stalls.percent)) actions.push_back({speed << random_.Below(3), std::move(run)});
     };
     for (const auto& [id, node] : town_.nodes) {
       for (size_t reactor = 0; reactor < town_.reactors; ++reactor) {
+        if (reactor != 0 && id == stalls.reactors_of) continue;
         add(reactor == 0 ? 40 : 20, [this, on = id, reactor] { TurnOf(on, reactor); });
         add(2, [this, on = id, reactor] { Publish(on, reactor); });
       }
@@ -250,6 +271,7 @@ class World {
              {PeerStream::kControl, PeerStream::kRecords, PeerStream::kLooks, PeerStream::kTrunk,
               PeerStream::kRelay}) {
           if (stream >= PeerStream::kTrunk && town_.regions[id].empty()) continue;
+          if (stream == PeerStream::kLooks && to_id == stalls.questions_to) continue;
           add(8, [this, stream, from = node->address, at = to->address] {
             town_.network.Deliver(stream, from, at);
           });
@@ -264,12 +286,26 @@ class World {
     }
     add(8, [this] { Commit(); });
     add(2, [this] { Transfer(); });
+    if (!stalls.questions_to.empty() && HasFault(2)) add(2, [this] { Elect(); });
     return actions;
   }
   void RunActions(const std::vector<Action>& actions, size_t steps) {
     std::vector<const Action*> lots;
     for (const Action& action : actions) lots.insert(lots.end(), action.speed, &action);
-    for (; steps > 0 && !lots.empty(); --steps) AnyOf(lots)->run();
+    for (; steps > 0 && !lots.empty(); --steps) {
+      AnyOf(lots)->run();
+      if (!stretched_node_.empty() && IsCutting(stretched_node_)) StretchCut();
+    }
+  }
+  bool IsCutting(const std::string& id) const {
+    const auto node = town_.nodes.find(id);
+    return node != town_.nodes.end() && node->second->core.node.cut.Get() > cut_before_;
+  }
+  // One node hears of the cut late, and then the threads of one node fall behind.
+  void StretchCut() {
+    stretched_node_.clear();
+    RunActions(Actions({.questions_to = AnyNode()}), random_.Between(300, 1500));
+    RunActions(Actions({.reactors_of = AnyNode()}), random_.Between(500, 2500));
   }
   void Settle() {
     for (bool is_busy = true; is_busy;) {
@@ -294,9 +330,16 @@ class World {
   }
 
   void Round() {
-    faults_ = {random_.Below(9), random_.Below(9)};
-    RunActions(Actions(/*stalls=*/0), 200);
-    Drain(AnyOf(clients_).node_id().empty() ? AnyNode() : Busiest());
+    faults_ = {random_.Below(10), random_.Below(10)};
+    RunActions(Actions({}), 200);
+    const std::string first = AnyOf(clients_).node_id().empty() ? AnyNode() : Busiest();
+    Drain(first);
+    stretched_node_ = random_.OneIn(2) ? first : "";
+    cut_before_ = town_.nodes.at(first)->core.node.cut.Get();
+    for (MovingClient& client : clients_) {
+      if (!is_calm_ && random_.OneIn(8)) client.LoseLastFrames();
+      client.set_dials(is_calm_ || !random_.OneIn(6));
+    }
     if (town_.nodes.size() > 3 && random_.OneIn(4)) Drain(AnyNode());
     const size_t stalls = random_.Between(0, 15);
     for (int epoch = 0; epoch < 16; ++epoch) {
@@ -306,7 +349,7 @@ class World {
         cut.RaiseTo(cut.Get() + 1);
       }
       if (!is_calm_ && random_.OneIn(5)) Disturb();
-      const std::vector<Action> actions = Actions(stalls);
+      const std::vector<Action> actions = Actions({.percent = stalls});
       RunActions(actions, random_.Between(50, 500));
       if (is_calm_ && epoch % 8 == 7) Settle();
       if (is_calm_ ? epoch % 8 == 7 : random_.OneIn(3)) Tick();
@@ -318,6 +361,8 @@ class World {
     }
     Settle();
     Rest(milliseconds(is_calm_ || random_.OneIn(2) ? 500 : 4000));
+    for (MovingClient& client : clients_) client.set_dials(true);
+    Settle();
     while (!drained_.empty()) EndDrain(std::string(*drained_.begin()));
     if (town_.nodes.size() < 3 || !town_.nodes.contains("a")) StartMissing();
     Rest(milliseconds(500));
@@ -344,9 +389,13 @@ class World {
   std::set<std::string> drained_;
   // The kinds of this round.
   std::array<size_t, 2> faults_{};
+  // The node whose next cut is stretched, and its cut number before that.
+  std::string stretched_node_;
+  core::Cut cut_before_ = 0;
   std::string leader_ = "a";
   // Not empty: a transfer is under way, and nothing is committed.
   std::string next_leader_;
+  bool is_leader_new_ = false;
   uint64_t term_ = 0;
   SessionMovesResult result_;
 };
