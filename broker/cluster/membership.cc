@@ -471,6 +471,7 @@ void Membership::OnGoodbye(std::string_view node_id) {
 void Membership::OnService(std::string_view node_id, const peer::v1::Service& service) {
   const auto member = members_.find(node_id);
   if (member == members_.end() || service.version() < member->second.service.version()) return;
+  moved_ |= service.clients() != member->second.service.clients();
   member->second.service = service;
   if (CheckHomes(node_id, service).ok()) return;
   // The connection ends soon. Until then nothing that a node of another cluster does counts here.

@@ -174,7 +174,8 @@ class Membership {
   // links can go.
   std::vector<std::string> TakeForgotten(Instant now);
 
-  // Whether a connection has come or gone since the last time.
+  // Whether, since the last call, a connection has come or gone, or a node has begun or ceased to
+  // take clients.
   bool TakeMoved() { return std::exchange(moved_, false); }
 
   // This node stops: nobody is dialled or let in any more.

@@ -859,6 +859,7 @@ bool Application::SetDrained(bool drained) {
   // Asked for again, it is so already.
   if (!shared_.closed.compare_exchange_strong(before, after)) return before == after;
   log_.Info(drained ? "drained by an operator: asking clients to disconnect" : "back in service");
+  if (cluster_ != nullptr) cluster_->AnnounceDrain();
   // Before the streams end, so that a client behind a load balancer dials again for its next call.
   if (drained) grpc_server_->RetireConnections();
   for (const auto& reactor : reactors_) {

@@ -545,6 +545,10 @@ void ClusterHost::AddProblems(std::vector<std::string>& reasons) const {
   if (!now->region_problem.empty()) reasons.push_back(now->region_problem);
 }
 
+void ClusterHost::AnnounceDrain() {
+  reactors_.front()->reactor().Post([this] { AnnounceService(); });
+}
+
 void ClusterHost::TurnClientsAway() {
   reactors_.front()->reactor().Post([this] {
     phase_ = Phase::kDraining;

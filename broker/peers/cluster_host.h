@@ -185,7 +185,9 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   // What is wrong with its links, for /readyz: none of it keeps clients away.
   void AddProblems(std::vector<std::string>& reasons) const;
 
-  // Nor do they from now on: a planned stop begins. Other nodes are to lead what this one does.
+  // Tells the peers at once that an operator has drained or undrained this node.
+  void AnnounceDrain();
+  // A planned stop begins: the node takes no clients, and hands over the shards that it leads.
   void TurnClientsAway();
   bool leads_any() const { return copies() != nullptr && copies()->leads_any(); }
   bool gives_logs() const { return copies() != nullptr && copies()->gives_logs(); }

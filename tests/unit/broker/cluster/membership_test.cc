@@ -277,6 +277,18 @@ TEST_F(MembershipTest, OtherTopicsAreNoHindranceIfOneHasChangedThem) {
   EXPECT_FALSE(let_in((uint64_t{8} << 32) | 1, 3)) << "other cluster.nodes";
 }
 
+TEST_F(MembershipTest, AnUndrainedNodeIsReportedWithoutATick) {
+  town_.Run(seconds(5));
+  a_->members.TakeMoved();
+  peer::v1::Service service;
+  service.set_clients(true);
+  b_->members.SetService(service);
+  for (const bool is_news : {true, false}) {
+    a_->members.OnService("b", b_->members.service());
+    EXPECT_EQ(a_->members.TakeMoved(), is_news);
+  }
+}
+
 TEST_F(MembershipTest, OldNewsDoNotUndoWhatANodeTellsOfItself) {
   town_.Run(seconds(5));
   Hello late;
