@@ -18,6 +18,10 @@ KnownGroups GroupsOf(const cluster::Membership& membership, const peer::v1::Serv
   for (const auto& [node_id, member] : membership.members()) {
     if (member.dialled && !member.left) learn(node_id, member.service);
   }
+  // A deposed leader still claims its shard until it hears of the next term.
+  std::erase_if(groups, [&](const auto& known) {
+    return LeaderOf(known.first, membership, own) != known.second.leader;
+  });
   return groups;
 }
 
