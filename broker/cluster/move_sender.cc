@@ -70,8 +70,10 @@ MoveSender::~MoveSender() { node_.moves.mover = nullptr; }
 
 void MoveSender::Tick() {
   core::SessionMoves& moves = node_.moves;
-  moves.has_targets = std::ranges::any_of(
-      mesh_.membership().members(), [](const auto& member) { return TakesClients(member.second); });
+  const auto& members = mesh_.membership().members();
+  moves.has_peers = std::ranges::any_of(members, [](auto& one) { return one.second.connected(); });
+  moves.has_targets =
+      std::ranges::any_of(members, [](auto& one) { return TakesClients(one.second); });
   if (moves.outgoing + moves.standbys + moves.arriving == 0) return;
   TellReactors(node_, [](core::Broker& broker) {
     broker.outgoing_moves().Tick();

@@ -52,7 +52,8 @@ struct SessionMoves {
 
   // Null: the node is in no cluster.
   SessionMover* mover = nullptr;
-  // Another node takes clients.
+  // Another node is connected; and one takes clients.
+  std::atomic<bool> has_peers{false};
   std::atomic<bool> has_targets{false};
   // Moves from this node that have not ended, or whose targets have not been told so.
   std::atomic<size_t> outgoing{0};

@@ -57,6 +57,10 @@ void OutgoingMoves::Revoke(const std::string& key, std::string target) {
   Report({.id = {.key = key, .internal = true}, .target = std::move(target)});
 }
 
+void OutgoingMoves::ReportNoTarget(const Session& session) {
+  Report({.id = {.key = session.options().resume_token}, .result = MoveResult::kNoTarget});
+}
+
 void OutgoingMoves::Enter(MoveOut& move) {
   moves_[move.id().key] = &move;
   ++host_.context.node.moves.outgoing;

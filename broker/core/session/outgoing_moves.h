@@ -34,6 +34,8 @@ class OutgoingMoves {
   void Begin();
   // The node is back in service, so clients that are only queued stay.
   void CancelQueued();
+  // Counts a session that leaves without a move.
+  void ReportNoTarget(const Session& session);
   // Whether the move with this key has yet to reach its target.
   bool IsUnderWay(const std::string& key) const {
     return moves_.contains(key) || counted_.contains(key);

@@ -43,6 +43,8 @@ struct OwedGaps {
   uint32_t lanes = 0;
   // The subscriptions that the client did not repeat in time after a move.
   absl::flat_hash_set<uint64_t> late{};
+  // The metrics have counted that move as late.
+  bool is_late_counted = false;
 };
 
 }  // namespace belfry::core

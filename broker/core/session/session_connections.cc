@@ -188,7 +188,9 @@ void Session::TellIfLate(const Subscription& subscription) {
 }
 
 void Session::TellLate(LiveLane& lane) {
-  host_.context.node.moves.Count(MoveResult::kLateSubscription);
+  if (!std::exchange(owed_gaps_.is_late_counted, true)) {
+    host_.context.node.moves.Count(MoveResult::kLateSubscription);
+  }
   if (Mutated(Mutant::kLateSubscriptionGetsNoGap)) return;
   // The client has dropped what the lane has sent, and the rest ends before the subscription
   // begins.

@@ -205,9 +205,11 @@ void Sessions::AskToLeave(Session& session) { SendAway(session, Duration(0), Dur
 
 void Sessions::SendAway(Session& session, Duration delay, Duration move_delay) {
   constexpr Duration kMoveMax = std::chrono::seconds(3);
-  const bool can_move = context_.node.moves.has_targets && window_.count() > 0 &&
-                        !session.options().resume_token.empty();
-  if (!can_move) {
+  const SessionMoves& moves = context_.node.moves;
+  const bool would_move =
+      moves.has_peers && window_.count() > 0 && !session.options().resume_token.empty();
+  if (!would_move || !moves.has_targets) {
+    if (would_move) outgoing_moves_->ReportNoTarget(session);
     return session.sink().SendGoAway(leaving_, static_cast<uint32_t>(ToMilliseconds(delay)));
   }
   const Instant now = context_.now();

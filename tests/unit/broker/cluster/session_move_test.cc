@@ -169,6 +169,31 @@ TEST_F(SessionMove, ANodeThatIsShortOfMemoryOpensNoStandby) {
   EXPECT_EQ(Counted(MoveResult::kLimit), 1u);
 }
 
+TEST_F(SessionMove, APeerCountsASessionThatHasNowhereToGo) {
+  town_.nodes.at("b")->mesh->SetService({});
+  town_.Run(milliseconds(100));
+  Leave();
+  EXPECT_EQ(Counted(MoveResult::kNoTarget), 1u);
+  EXPECT_EQ(node("a").moves.outgoing, 0u);
+}
+
+TEST_F(SessionMove, AMoveWithSeveralLateSubscriptionsCountsOnce) {
+  constexpr FilterView kSport{FilterKind::kLiteral, "sport"};
+  old_.session->Subscribe(2, kSport, core::OverflowPolicy::kDropOldest);
+  town_.Settle();
+  old_.sink.Take();
+  Leave();
+  core::SessionOptions options = Own("second", "first");
+  options.last_frames = 2;
+  Client next;
+  Open("b", next, std::move(options));
+  town_.Run(std::chrono::seconds(2));
+  next.session->Subscribe(1, kNews, core::OverflowPolicy::kDropOldest);
+  next.session->Subscribe(2, kSport, core::OverflowPolicy::kDropOldest);
+  town_.Settle();
+  EXPECT_EQ(Counted(MoveResult::kLateSubscription), 1u);
+}
+
 TEST_F(SessionMove, ASilentPeerDelaysGoAwayByASecond) {
   town_.Cut("b", "a");
   broker("a").GoAway(ErrorCode::kNodeDrained, std::chrono::seconds(2));
