@@ -25,11 +25,13 @@ def start_cluster(system: str, servers: Servers, binaries: pathlib.Path) -> Any:
     if system != "belfry":
         return servers.redis_cluster() if system == "ioredis" else servers.nats_cluster()
     peers = [f"127.0.0.1:{free_port()}" for _ in range(3)]
-    nodes = [servers.belfry(f"restarted-{number}", binaries, [
-        word for setting in (f"node.id=n{number}", f"listen.grpc=127.0.0.1:{free_port()}", f"listen.peer={peer}",
-                             f"listen.http=127.0.0.1:{free_port()}", f"cluster.seeds={','.join(peers)}",
-                             "limits.connections_per_address=100000") for word in ("--set", setting)])
-        for number, peer in enumerate(peers)]
+    nodes = []
+    for number, peer in enumerate(peers):
+        settings = (f"node.id=n{number}", f"listen.grpc=127.0.0.1:{free_port()}", f"listen.peer={peer}",
+                    f"listen.http=127.0.0.1:{free_port()}", f"cluster.seeds={','.join(peers)}",
+                    "limits.connections_per_address=100000")
+        words = [word for setting in settings for word in ("--set", setting)]
+        nodes.append(servers.belfry(f"restarted-{number}", binaries, words))
     servers.await_all("the Belfry cluster", lambda: all(is_back(system, servers, node) for node in nodes))
     return nodes
 
