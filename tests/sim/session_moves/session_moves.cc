@@ -257,7 +257,8 @@ class World {
   std::vector<Action> Actions(const Stalls& stalls) {
     std::vector<Action> actions;
     const auto add = [&](size_t speed, std::function<void()> run) {
-      if (!random_.Percent(stalls.percent)) actions.push_back({speed << random_.Below(3), std::move(run)});
+      if (!random_.Percent(stalls.percent))
+        actions.push_back({speed << random_.Below(3), std::move(run)});
     };
     for (const auto& [id, node] : town_.nodes) {
       for (size_t reactor = 0; reactor < town_.reactors; ++reactor) {

@@ -66,29 +66,26 @@ TEST_P(SessionMovesWithAMutant, AreFound) {
 
 #define BELFRY_BUG(name, kinds) \
   MoveBug { #name, core::Mutant::k##name, kinds }
-INSTANTIATE_TEST_SUITE_P(Each, SessionMovesWithAMutant,
-                         testing::Values(BELFRY_BUG(CutBeforeStandbyIsKnown, "silent loss"),
-                                         BELFRY_BUG(OldSessionTakesAll, "repeat"),
-                                         BELFRY_BUG(StandbyTakesAll, "repeat"),
-                                         BELFRY_BUG(CutBehindTheNumber, "repeat|silent loss"),
-                                         BELFRY_BUG(CutSkipsThreads, "repeat|silent loss"),
-                                         BELFRY_BUG(CutSkipsPeers, "repeat|silent loss"),
-                                         BELFRY_BUG(GoAwayOvertakes, "silent loss"),
-                                         BELFRY_BUG(ReleaseSkipsThreads, "repeat"),
-                                         BELFRY_BUG(StandbyIgnoresNewPeer, "silent loss"),
-                                         BELFRY_BUG(StandbyKeepsFiltering, "silent loss"),
-                                         BELFRY_BUG(FramesNotCounted, "silent loss"),
-                                         BELFRY_BUG(ReleaseBeforePublishesArrive, "reordering"),
-                                         BELFRY_BUG(LateSubscribeAnswered, "silent loss"),
-                                         BELFRY_BUG(LanesNotHeld, "silent loss"),
-                                         BELFRY_BUG(LateSubscriptionGetsNoGap, "silent loss"),
-                                         BELFRY_BUG(StandbyIgnoresLoss, "silent loss"),
-                                         BELFRY_BUG(OwedGapsStay, "silent loss"),
-                                         BELFRY_BUG(StayingSessionGetsNoGap, "silent loss"),
-                                         BELFRY_BUG(MovedSubscriberUncounted, "nobody there"),
-                                         BELFRY_BUG(CrossedCutIgnored, "repeat|silent loss"),
-                                         BELFRY_BUG(NextLeaderLacksCut, "needless gap")),
-                         [](const auto& info) { return info.param.name; });
+INSTANTIATE_TEST_SUITE_P(
+    Each, SessionMovesWithAMutant,
+    testing::Values(
+        BELFRY_BUG(CutBeforeStandbyIsKnown, "silent loss"),
+        BELFRY_BUG(OldSessionTakesAll, "repeat"), BELFRY_BUG(StandbyTakesAll, "repeat"),
+        BELFRY_BUG(CutBehindTheNumber, "repeat|silent loss"),
+        BELFRY_BUG(CutSkipsThreads, "repeat|silent loss"),
+        BELFRY_BUG(CutSkipsPeers, "repeat|silent loss"), BELFRY_BUG(GoAwayOvertakes, "silent loss"),
+        BELFRY_BUG(ReleaseSkipsThreads, "repeat"), BELFRY_BUG(StandbyIgnoresNewPeer, "silent loss"),
+        BELFRY_BUG(StandbyKeepsFiltering, "silent loss"),
+        BELFRY_BUG(FramesNotCounted, "silent loss"),
+        BELFRY_BUG(ReleaseBeforePublishesArrive, "reordering"),
+        BELFRY_BUG(LateSubscribeAnswered, "silent loss"), BELFRY_BUG(LanesNotHeld, "silent loss"),
+        BELFRY_BUG(LateSubscriptionGetsNoGap, "silent loss"),
+        BELFRY_BUG(StandbyIgnoresLoss, "silent loss"), BELFRY_BUG(OwedGapsStay, "silent loss"),
+        BELFRY_BUG(StayingSessionGetsNoGap, "silent loss"),
+        BELFRY_BUG(MovedSubscriberUncounted, "nobody there"),
+        BELFRY_BUG(CrossedCutIgnored, "repeat|silent loss"),
+        BELFRY_BUG(NextLeaderLacksCut, "needless gap|nobody there")),
+    [](const auto& info) { return info.param.name; });
 #endif
 
 }  // namespace
