@@ -2,8 +2,8 @@
 //
 // The load of `./dev bench presence`. Prints one line of JSON.
 //
-//     members   belfry, redis: 20 application servers join 500 members each, and a watcher sees
-//               them all. Then they are idle, and the server's CPU time is read.
+//     members   belfry, redis: application servers join 10,000 members, and a watcher sees them
+//               all. Then they are idle, and the server's CPU time is read.
 //     requests  belfry, nats: one client asks, another replies, one request at a time.
 //
 // On Redis a member is what applications usually build: a key that expires after 30 s, an entry in
@@ -21,13 +21,12 @@
 namespace belfry::bench {
 namespace {
 
-constexpr size_t kServers = 20;
-constexpr size_t kMembersEach = 500;
-constexpr size_t kMembers = kServers * kMembersEach;
+constexpr size_t kMembers = 10'000;
 const std::string kData(64, 'x');
 
 struct PresenceOptions : SmallLoad {
   std::string topic;
+  size_t servers = 20;
 };
 
 // `tick` runs ten times a second while the members are idle.
@@ -61,7 +60,7 @@ void MeasureRequests(const PresenceOptions& options, const std::function<bool()>
 
 void BelfryMembers(const PresenceOptions& options, ResultObject& result) {
   std::vector<std::unique_ptr<Client>> servers;
-  while (servers.size() < kServers) servers.push_back(ConnectBelfry(options));
+  while (servers.size() < options.servers) servers.push_back(ConnectBelfry(options));
   const auto watcher = ConnectBelfry(options);
   size_t seen = 0;
   std::promise<void> all_seen;
@@ -74,13 +73,13 @@ void BelfryMembers(const PresenceOptions& options, ResultObject& result) {
   std::vector<Hold> members;
   for (size_t member = 0; member < kMembers; ++member) {
     members.push_back(
-        servers[member % kServers]->Join(options.topic, std::to_string(member), kData));
+        servers[member % options.servers]->Join(options.topic, std::to_string(member), kData));
   }
   for (const Hold& member : members) Require(member.WaitUntilHeld(kPatience), "a join failed");
   Require(all_seen.get_future().wait_for(kPatience) == std::future_status::ready,
           "the watcher misses members");
   result.Decimal("ms", 1000 * Since(began), 1);
-  // The servers still receive each other's joins.
+  // Checkpoints and positions follow the joins.
   std::this_thread::sleep_for(std::chrono::milliseconds(500));
   MeasureIdle(
       options, [] {}, result);
@@ -101,26 +100,26 @@ void BelfryRequests(const PresenceOptions& options, ResultObject& result) {
 
 void RedisMembers(const PresenceOptions& options, ResultObject& result) {
   std::vector<std::unique_ptr<RedisConnection>> servers;
-  while (servers.size() < kServers) servers.push_back(ConnectRedis(options));
+  while (servers.size() < options.servers) servers.push_back(ConnectRedis(options));
   const auto watcher = ConnectRedis(options);
   Require(watcher->Ask({"SUBSCRIBE", options.topic}).ok(), "cannot watch the room");
   const auto key_of = [&](size_t member) { return fmt::format("{}:{}", options.topic, member); };
   const auto began = Steady::now();
   for (size_t member = 0; member < kMembers; ++member) {
-    RedisConnection& server = *servers[member % kServers];
+    RedisConnection& server = *servers[member % options.servers];
     server.Append({"SET", key_of(member), kData, "EX", "30"});
     server.Append({"ZADD", options.topic, "0", std::to_string(member)});
     server.Append({"PUBLISH", options.topic, kData});
   }
   for (const auto& server : servers) server->Send();
-  for (const auto& server : servers) AwaitReplies(*server, 3 * kMembersEach);
+  for (const auto& server : servers) AwaitReplies(*server, 3 * kMembers / options.servers);
   AwaitReplies(*watcher, kMembers);
   result.Decimal("ms", 1000 * Since(began), 1);
   // Each tick renews a hundredth of the members.
   constexpr size_t kEachTick = kMembers / 100;
   size_t tick = 0;
   const auto renew = [&] {
-    RedisConnection& server = *servers[tick % kServers];
+    RedisConnection& server = *servers[tick % options.servers];
     const size_t first = tick++ % 100 * kEachTick;
     for (size_t member = first; member < first + kEachTick; ++member) {
       server.Append({"EXPIRE", key_of(member), "30"});
@@ -163,7 +162,10 @@ int main(int argc, char** argv) {
   CLI::App app("The load of ./dev bench presence; one line of JSON", "belfry_presence_bench");
   options.AddOptions(app);
   app.add_option("--topic", options.topic)->required();
+  app.add_option("--servers", options.servers, "among which the members are divided (20)");
   CLI11_PARSE(app, argc, argv);
+  bench::Require(options.servers != 0 && bench::kMembers % options.servers == 0,
+                 "--servers must divide 10,000");
   const bool members = options.load == "members";
   const bool ours = options.system == "belfry";
   bench::Require((members || options.load == "requests") &&

@@ -56,6 +56,7 @@ OPERATIONS = {
     "expiry": Operation("put a value and wait until it expires", "expired values, and as many that wait"),
     "expiry-rooms": Operation("the same beside other topics", "topics with a value that waits"),
     "join": Operation("join a room and leave", "members of the room"),
+    "join-servers": Operation("join a room and leave", "other servers with 100 members each in the room", 1000),
     "join-rooms": Operation("join a room and leave", "rooms with a member each"),
     "members": Operation("list the members of a small room", "rooms with a member each"),
     "lease": Operation("hand a lease over", "waiters", 1000),

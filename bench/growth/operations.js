@@ -16,6 +16,7 @@ const PATIENT = { timeout: PATIENCE_MS };
 // Longer than the broker caches the lists of its status page.
 const LOOK_EVERY_MS = 1100;
 const ADMIN_CALLS = 8;
+const MEMBERS_PER_SERVER = 100;
 // The field of SetTopicRequest.
 const WILDCARD = 3;
 // More than the changes of values that a store keeps in memory.
@@ -200,6 +201,15 @@ export const OPERATIONS = {
     once: await briefValue(client),
   }),
   join: (_, client) => ({ add: addMember(client, () => 'memory.hall'), once: joinAndLeave(client, 'memory.hall') }),
+  'join-servers': (broker, client) => ({
+    atOnce: ADMIN_CALLS,
+    async add(i) {
+      const join = addMember(await broker.connect(), () => 'memory.hall');
+      await Promise.all(Array.from({ length: MEMBERS_PER_SERVER }, (_, n) => join(`${i}.${n}`)));
+    },
+    grown: () => client.join('memory.hall', 'host', PAYLOAD, PATIENT),
+    once: joinAndLeave(client, 'memory.hall'),
+  }),
   'join-rooms': (_, client) => ({ add: addMember(client, i => `memory.${i}`), once: joinAndLeave(client, 'memory.hall') }),
   members: (_, client, other) => ({ add: addMember(other, i => `memory.${i}`), once: () => client.members('memory.0') }),
   lease: leaseHandOver,

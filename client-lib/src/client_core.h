@@ -92,8 +92,11 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // These take the topics of common/topic/client_topics.h, too. Callbacks of the two "in place"
   // run on the thread that has the news, and must not block; such a publish never waits for room.
   Subscription ServeClientTopic(std::string topic, Server server, SubscribeOptions options);
-  Subscription SubscribeInPlace(std::string topic, MessageHandler handler,
-                                SubscribeOptions options);
+  std::shared_ptr<LocalSubscription> SubscribeInPlace(std::string topic, MessageHandler handler,
+                                SubscribeOptions options, std::optional<std::vector<std::string>> keys = {});
+  // Adds a key to those that a subscription selects, or removes one. The subscription gets the
+  // messages of an added key that follow the client's next publish.
+  void ChangeKey(const std::shared_ptr<LocalSubscription>& local, std::string key, bool selects);
   // Returns why the client itself refuses the message, if it does.
   Error PublishToClient(std::string_view topic, std::string_view payload,
                         const PublishOptions& options);
@@ -185,7 +188,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void OnTransportClosed(Error reason);
 
   // After the topic or filter has been checked, with the result `wrong`.
-  Subscription Subscribe(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
+  std::shared_ptr<LocalSubscription> AddSubscription(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
                          TopicFilter filter, MessageHandler handler, SubscribeOptions options,
                          std::optional<std::vector<std::string>> keys = {},
                          LocalSubscription::Calls calls = {});

@@ -45,14 +45,16 @@ Subscription ClientCore::ServeClientTopic(std::string topic, Server server,
   LocalSubscription::Calls calls;
   calls.decline = std::move(server.decline);
   calls.on_confirmed_in_place = std::exchange(options.on_confirmed, nullptr);
-  return Subscribe(Error(), runner_, Literal(std::move(topic)), std::move(server.answer),
-                   std::move(options), {}, std::move(calls));
+  return Subscription(AddSubscription(Error(), runner_, Literal(std::move(topic)),
+                                      std::move(server.answer), std::move(options), {},
+                                      std::move(calls)));
 }
 
-Subscription ClientCore::SubscribeInPlace(std::string topic, MessageHandler handler,
-                                          SubscribeOptions options) {
-  return Subscribe(Error(), in_place_, Literal(std::move(topic)), std::move(handler),
-                   std::move(options));
+std::shared_ptr<LocalSubscription> ClientCore::SubscribeInPlace(
+    std::string topic, MessageHandler handler, SubscribeOptions options,
+    std::optional<std::vector<std::string>> keys) {
+  return AddSubscription(Error(), in_place_, Literal(std::move(topic)), std::move(handler),
+                         std::move(options), std::move(keys));
 }
 
 Error ClientCore::PublishToClient(std::string_view topic, std::string_view payload,

@@ -79,11 +79,11 @@ Subscription ClientCore::Subscribe(TopicFilter filter, MessageHandler handler,
                                    std::optional<std::vector<std::string>> keys,
                                    LocalSubscription::Calls calls) {
   const Error wrong = CheckFilter(filter);
-  return Subscribe(wrong, runner_, std::move(filter), std::move(handler), std::move(options),
-                   std::move(keys), std::move(calls));
+  return Subscription(AddSubscription(wrong, runner_, std::move(filter), std::move(handler), std::move(options),
+                   std::move(keys), std::move(calls)));
 }
 
-Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
+std::shared_ptr<LocalSubscription> ClientCore::AddSubscription(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
                                    TopicFilter filter, MessageHandler handler,
                                    SubscribeOptions options,
                                    std::optional<std::vector<std::string>> keys,
@@ -113,7 +113,7 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
   if (wrong.ok() && !name.empty()) wrong = saver_->Add(name, local);
   if (!wrong.ok()) {
     local->Refuse(std::move(wrong));
-    return Subscription(std::move(local));
+    return local;
   }
   bool closed = false;
   const std::optional<uint32_t> made = fanout_.Add(local, &closed);
@@ -132,7 +132,7 @@ Subscription ClientCore::Subscribe(Error wrong, const std::shared_ptr<CallbackRu
     }
     Perform(work);
   }
-  return Subscription(std::move(local));
+  return local;
 }
 
 Subscription ClientCore::Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table, const MirrorOptions& given) {
@@ -146,10 +146,10 @@ Subscription ClientCore::Follow(TopicFilter filter, const std::shared_ptr<Mirror
   const Error wrong = CheckFilter(filter);
   // Without callbacks it needs no executor, so a handler can wait for it.
   const bool calls_back = table->has_handler() || given.on_complete || given.on_refused;
-  return Subscribe(
+  return Subscription(AddSubscription(
       wrong, calls_back ? runner_ : in_place_, std::move(filter),
       [table](const Message& message) { table->OnMessage(message); }, std::move(options), {},
-      std::move(calls));
+      std::move(calls)));
 }
 
 Subscription ClientCore::Serve(TopicFilter filter, Server server, SubscribeOptions options) {
@@ -190,6 +190,18 @@ void ClientCore::SelectKeys(const std::shared_ptr<LocalSubscription>& local) {
     // A lane that was given up already is taken up later, with the new keys.
     if (!ids || !machine_.subscriptions().Remove(ids->ended)) return;
     AddReplay(ids->next, local);
+    Collect(&work);
+  }
+  Perform(work);
+}
+
+void ClientCore::ChangeKey(const std::shared_ptr<LocalSubscription>& local, std::string key,
+                           bool selects) {
+  if (!local->ChangeKey(key, selects)) return;
+  Work work;
+  {
+    const MutexLock lock(mutex_);
+    machine_.subscriptions().ChangeKey(fanout_.IdOf(local), std::move(key), selects);
     Collect(&work);
   }
   Perform(work);

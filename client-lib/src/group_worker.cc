@@ -117,8 +117,8 @@ void GroupWorker::OpenMailbox(ClientCore& core) {
   SubscribeOptions options;
   options.on_confirmed = Bound(&GroupWorker::OnMailboxOpen);
   options.on_refused = Bound(&GroupWorker::Refuse);
-  Subscription subscription =
-      core.SubscribeInPlace(name, Bound(&GroupWorker::OnReply), std::move(options));
+  Subscription subscription(
+      core.SubscribeInPlace(name, Bound(&GroupWorker::OnReply), std::move(options)));
   MutexLock lock(mutex_);
   if (stage_ != Stage::kEnded) subscription_ = std::move(subscription);
 }

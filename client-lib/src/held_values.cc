@@ -51,8 +51,13 @@ void HeldValues::Add(ClaimPointer claim, std::string data) {
     const Name name{wanted.topic, wanted.key};
     if (draining_) return claim->OnEnded(MakeError(ErrorCode::kClientClosed));
     if (const Error wrong = CheckClaim(wanted, data)) return claim->OnEnded(wrong);
-    if (!topics_.contains(name.topic)) Follow(name.topic);
-    const auto [place, is_new] = topics_[name.topic].keys.try_emplace(name.key, Key{wanted.kind});
+    if (!topics_.contains(name.topic)) {
+      core_.WatchTopic(name.topic);
+      Follow(name.topic, std::vector{name.key});
+    }
+    Topic& topic = topics_.at(name.topic);
+    if (topic.selection != nullptr) core_.ChangeKey(topic.selection, name.key, /*selects=*/true);
+    const auto [place, is_new] = topic.keys.try_emplace(name.key, Key{wanted.kind});
     Key& key = place->second;
     if (key.kind != wanted.kind) {
       return claim->OnEnded(
@@ -175,10 +180,9 @@ void HeldValues::OnFailed(const Error& error) {
 
 // ---- the log of a topic
 
-void HeldValues::Follow(const std::string& topic) {
-  core_.WatchTopic(topic);
+void HeldValues::Follow(const std::string& topic, std::optional<std::vector<std::string>> keys) {
   SubscribeOptions options;
-  options.start = Start::Now();
+  options.start.emplace(Start::Now());
   options.on_confirmed = Queued([this, topic] {
     // It may be that of an earlier subscription.
     const auto found = topics_.find(topic);
@@ -195,21 +199,45 @@ void HeldValues::Follow(const std::string& topic) {
   options.on_verdict = Queued([doubt_all](Verdict verdict) {
     if (verdict == Verdict::kReset) doubt_all();
   });
-  options.on_refused = Queued([this, topic](const Error& error) {
-    const Error why = error.code == Error::kNoReplay ? MakeError(ErrorCode::kNoKeys) : error;
-    ReconcileAll(topic, [&](Key& key) { EndClaims(key, why); });
-  });
-  topics_[topic].log = core_.SubscribeInPlace(
-      topic, Queued([this](const Message& message) { OnMessage(message); }), std::move(options));
+  options.on_attached = Queued(
+      [this, topic](const TopicAttached& attached) { NoteEpoch(topic, attached.next.epoch); });
+  options.on_refused = Queued([this, topic](const Error& error) { OnFollowRefused(topic, error); });
+  const bool selects = keys.has_value();
+  const auto log =
+      core_.SubscribeInPlace(topic, Queued([this](const Message& message) { OnMessage(message); }),
+                             std::move(options), std::move(keys));
+  Topic& followed = topics_[topic];
+  followed.log = Subscription(log);
+  followed.selection = selects ? log : nullptr;
+  followed.confirmed = false;
+}
+
+void HeldValues::OnFollowRefused(const std::string& topic, const Error& error) {
+  const auto found = topics_.find(topic);
+  // It may be that of an earlier subscription.
+  if (found == topics_.end() || found->second.log.error().ok()) return;
+  const bool has_too_many =
+      error.code == Error::kResumeTooLarge || error.code == Error::kTooManySubscriptions;
+  if (has_too_many && found->second.selection != nullptr) {
+    Follow(topic, std::nullopt);
+    return ReconcileAll(topic, Doubt);
+  }
+  const Error why = error.code == Error::kNoReplay ? MakeError(ErrorCode::kNoKeys) : error;
+  ReconcileAll(topic, [&](Key& key) { EndClaims(key, why); });
+}
+
+void HeldValues::NoteEpoch(const std::string& topic, uint64_t epoch) {
+  const auto found = topics_.find(topic);
+  if (found != topics_.end() && std::exchange(found->second.epoch, epoch) != epoch) {
+    CheckEpochLater(topic);
+  }
 }
 
 void HeldValues::OnMessage(const Message& message) {
   const auto topic = topics_.find(message.topic());
   if (topic == topics_.end() || !message.position()) return;
   const Position position = *message.position();
-  if (std::exchange(topic->second.epoch, position.epoch) != position.epoch) {
-    CheckEpochLater(topic->first);
-  }
+  NoteEpoch(topic->first, position.epoch);
   const auto key = topic->second.keys.find(message.key());
   if (key == topic->second.keys.end()) return;
   Key::Seen seen{position, !message.payload().empty()};
@@ -400,6 +428,8 @@ void HeldValues::Forget(const Name& name) {
   if (topic->second.keys.empty()) {
     core_.ForgetTopic(name.topic);
     topics_.erase(topic);
+  } else if (topic->second.selection != nullptr) {
+    core_.ChangeKey(topic->second.selection, name.key, /*selects=*/false);
   }
   if (!topics_.empty()) return;
   for (const auto& done : std::exchange(drained_, {})) done();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Keeps the values in the broker as the client's claims want them. For each topic it follows the
-// log from now on, and so learns of every value that is removed, by whatever cause. Each key has at
+// Keeps the values in the broker as the client's claims want them. For each topic it follows its
+// own keys in the log, and so learns of each that is removed, by whatever cause. Each key has at
 // most one write under way.
 //
 //     kToWrite ─ stored ─▶ kHeld ─ a later message without this holder, or a gap ─▶ kToWrite
@@ -87,8 +87,10 @@ class HeldValues final : public LibraryPart {
   };
   struct Topic {
     Subscription log{};
+    // The same. Null: the keys were too many to name, so the log sends the messages of all.
+    std::shared_ptr<LocalSubscription> selection{};
     bool confirmed = false;
-    // Of the last message; 0: none has come.
+    // Of the log in which the subscription has a position; 0: none.
     uint64_t epoch = 0;
     bool epoch_check_due = false;
     std::map<std::string, Key, std::less<>> keys{};
@@ -102,7 +104,10 @@ class HeldValues final : public LibraryPart {
   void OnFailed(const Error& error) override;
 
   Key* Find(const Name& name);
-  void Follow(const std::string& topic);
+  // `keys`: none for all.
+  void Follow(const std::string& topic, std::optional<std::vector<std::string>> keys);
+  void OnFollowRefused(const std::string& topic, const Error& error);
+  void NoteEpoch(const std::string& topic, uint64_t epoch);
   // Of all keys of the topic; `change` may set a key's stage.
   void ReconcileAll(const std::string& topic, const std::function<void(Key&)>& change = {});
   // Takes the next step for the key, if one is due.

@@ -35,9 +35,9 @@ void LibraryPart::Subscribe() {
     OnOpen();
   });
   options.on_refused = Queued([this](const Error& error) { Fail(error); });
-  own_subscription_ = core_.SubscribeInPlace(
+  own_subscription_ = Subscription(core_.SubscribeInPlace(
       own_topic_, Queued([this](const Message& message) { OnOwnMessage(message); }),
-      std::move(options));
+      std::move(options)));
 }
 
 void LibraryPart::Fail(const Error& error) {

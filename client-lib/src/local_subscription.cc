@@ -324,6 +324,11 @@ Error LocalSubscription::SetKeys(std::vector<std::string> keys) {
   return Error();
 }
 
+bool LocalSubscription::ChangeKey(const std::string& key, bool selects) {
+  const MutexLock lock(mutex_);
+  return keys_ && (selects ? keys_->insert(key).second : keys_->erase(key) != 0);
+}
+
 void LocalSubscription::PushGap(Gap gap) {
   StrandSet::Posts posts;
   {

@@ -159,6 +159,8 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   bool idle() const;
   Positions positions() const;
   Error SetKeys(std::vector<std::string> keys);
+  // For ClientCore::ChangeKey. Returns false if nothing has changed.
+  bool ChangeKey(const std::string& key, bool selects);
   // What was handled, if it is more than when this was last asked.
   std::optional<Positions> TakeHandledNews();
   // Falls silent, leaves the table, and waits for a handler that runs unless it was called from

@@ -14,6 +14,7 @@ namespace {
 // The tags, lengths, id, kind and policy around a filter's text, at most.
 constexpr size_t kSubscribeOverheadBytes = 32;
 constexpr size_t kRemovalBytes = 5;
+constexpr size_t kKeyOverheadBytes = 6;
 // Fewer removed ones are not worth a pass over the queue.
 constexpr size_t kStaleMin = 64;
 
@@ -64,8 +65,16 @@ bool SubscriptionLedger::Remove(uint32_t id) {
   if (wanted.told()) unsent_removals_.push_back(id);
   if (wanted.to_be_sent()) ++unsent_stale_;
   wanted_.erase(found);
+  key_changes_.erase(id);
   CompactUnsent();
   return true;
+}
+
+void SubscriptionLedger::ChangeKey(uint32_t id, std::string key, bool selects) {
+  const auto found = wanted_.find(id);
+  if (found == wanted_.end() || !found->second.told()) return;
+  found->second.changes_keys = true;
+  key_changes_[id].selects.insert_or_assign(std::move(key), selects);
 }
 
 void SubscriptionLedger::CompactUnsent() {
@@ -79,6 +88,7 @@ void SubscriptionLedger::CompactUnsent() {
 
 void SubscriptionLedger::Clear() {
   wanted_.clear();
+  key_changes_.clear();
   unsent_.clear();
   unsent_stale_ = 0;
   refused_.clear();
@@ -128,6 +138,7 @@ void SubscriptionLedger::OnNewSession() {
   unsent_removals_.clear();
   unanswered_removals_.clear();
   refused_.clear();
+  key_changes_.clear();
   for (auto& [id, wanted] : wanted_) wanted.stage = Stage::kUnsent;
   QueueAll();
 }
@@ -138,6 +149,7 @@ void SubscriptionLedger::OnResumedSession() {
   unanswered_removals_.clear();
   for (auto& [id, wanted] : wanted_) {
     if (wanted.stage == Stage::kSent) wanted.stage = Stage::kAgain;
+    if (wanted.changes_keys) key_changes_[id].needs_all = true;
   }
   QueueAll();
 }
@@ -153,9 +165,57 @@ void SubscriptionLedger::QueueAll() {
 
 std::optional<OutFrame> SubscriptionLedger::NextFrame(size_t frame_bytes_max, size_t broker_reads,
                                                       std::vector<uint32_t>* too_large) {
-  if (!unsent_removals_.empty()) return NextRemovals(frame_bytes_max);
-  if (unsent_.empty()) return std::nullopt;
-  return NextSubscribes(frame_bytes_max, broker_reads, too_large);
+  std::optional<OutFrame> frame;
+  while (!frame && HasWork()) {
+    if (!unsent_removals_.empty()) return NextRemovals(frame_bytes_max);
+    frame = unsent_.empty() ? NextKeyChanges(frame_bytes_max, broker_reads, too_large)
+                            : NextSubscribes(frame_bytes_max, broker_reads, too_large);
+  }
+  return frame;
+}
+
+void SubscriptionLedger::Describe(uint32_t id, const Wanted& wanted, v1::Subscribe& subscribe) {
+  subscribe.set_id(id);
+  subscribe.mutable_filter()->set_kind(ToWire(wanted.filter.kind));
+  subscribe.mutable_filter()->set_text(wanted.filter.text);
+  subscribe.set_overflow(ToWire(wanted.overflow));
+}
+
+std::optional<OutFrame> SubscriptionLedger::NextKeyChanges(size_t frame_bytes_max,
+                                                           size_t broker_reads,
+                                                           std::vector<uint32_t>* too_large) {
+  const uint32_t id = key_changes_.begin()->first;
+  KeyChanges& changes = key_changes_.begin()->second;
+  const auto found = wanted_.find(id);
+  if (found == wanted_.end() || !found->second.told()) {
+    key_changes_.erase(id);
+    return std::nullopt;
+  }
+  const Wanted& wanted = found->second;
+  v1::ClientFrame frame;
+  v1::Subscribe& subscribe = *frame.mutable_subscribe()->add_subscriptions();
+  // If the broker refuses the first Subscribe, this one may create the subscription.
+  if (std::exchange(changes.needs_all, false) || wanted.stage != Stage::kConfirmed) {
+    subscribe = wanted.start();
+    std::erase_if(changes.selects, [](const auto& change) { return change.second; });
+  } else {
+    subscribe.mutable_start()->set_now(true);
+  }
+  Describe(id, wanted, subscribe);
+  size_t bytes = kSubscribeOverheadBytes + subscribe.ByteSizeLong();
+  for (bool is_first = true; !changes.selects.empty(); is_first = false) {
+    const size_t size = kKeyOverheadBytes + changes.selects.begin()->first.size();
+    if (!is_first && bytes + size > frame_bytes_max) break;
+    bytes += size;
+    auto change = changes.selects.extract(changes.selects.begin());
+    *(change.mapped() ? subscribe.add_keys() : subscribe.add_without_keys()) =
+        std::move(change.key());
+  }
+  if (changes.selects.empty()) key_changes_.erase(id);
+  if (bytes <= std::max(broker_reads, kFrameBytesLeast)) return Encode(frame);
+  too_large->push_back(id);
+  Remove(id);
+  return std::nullopt;
 }
 
 OutFrame SubscriptionLedger::NextRemovals(size_t frame_bytes_max) {
@@ -198,10 +258,7 @@ std::optional<OutFrame> SubscriptionLedger::NextSubscribes(size_t frame_bytes_ma
       bytes += size;
       v1::Subscribe* subscribe = batch->add_subscriptions();
       subscribe->Swap(&start);
-      subscribe->set_id(found->first);
-      subscribe->mutable_filter()->set_kind(ToWire(wanted.filter.kind));
-      subscribe->mutable_filter()->set_text(wanted.filter.text);
-      subscribe->set_overflow(ToWire(wanted.overflow));
+      Describe(found->first, wanted, *subscribe);
       wanted.stage = Stage::kSent;
     } else {
       --unsent_stale_;

@@ -14,7 +14,9 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
+#include <string>
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
@@ -37,6 +39,9 @@ class SubscriptionLedger {
            StartCall start = nullptr);
   // False: it has no such subscription.
   bool Remove(uint32_t id);
+  // Adds a key to those that the subscription selects, or removes one. Its StartCall has the change
+  // already. The broker gets it before any later publish.
+  void ChangeKey(uint32_t id, std::string key, bool selects);
   void Clear();
 
   // True if the result is news about a subscription that is still wanted. One that is refused is
@@ -51,7 +56,7 @@ class SubscriptionLedger {
   // What was answered counts; the rest is told again, which is harmless.
   void OnResumedSession();
 
-  bool HasWork() const { return !unsent_.empty() || !unsent_removals_.empty(); }
+  bool HasWork() const { return !unsent_.empty() || !unsent_removals_.empty() || !key_changes_.empty(); }
   // A SubscribeBatch or an UnsubscribeBatch of at most about `frame_bytes_max`; one subscription
   // alone may take all that the broker reads. What is larger even so is forgotten and added to
   // *too_large.
@@ -71,15 +76,26 @@ class SubscriptionLedger {
     OverflowPolicy overflow = OverflowPolicy::kDropOldest;
     StartCall start = nullptr;
     Stage stage = Stage::kUnsent;
+    bool changes_keys = false;
 
     bool to_be_sent() const { return stage == Stage::kUnsent || stage == Stage::kAgain; }
     // The broker may have it.
     bool told() const { return stage != Stage::kUnsent && stage != Stage::kRefused; }
   };
 
+  struct KeyChanges {
+    std::map<std::string, bool> selects;
+    // Earlier changes may be lost.
+    bool needs_all = false;
+  };
+
+  static void Describe(uint32_t id, const Wanted& wanted, v1::Subscribe& subscribe);
   OutFrame NextRemovals(size_t frame_bytes_max);
   // Empty if all that was queued has been removed since.
   std::optional<OutFrame> NextSubscribes(size_t frame_bytes_max, size_t broker_reads,
+                                         std::vector<uint32_t>* too_large);
+  // Empty if the first of `key_changes_` needs no frame.
+  std::optional<OutFrame> NextKeyChanges(size_t frame_bytes_max, size_t broker_reads,
                                          std::vector<uint32_t>* too_large);
   // Queues what is to be sent.
   void QueueAll();
@@ -93,6 +109,7 @@ class SubscriptionLedger {
   size_t unsent_stale_ = 0;
   // Refused for now; some may have been removed since.
   std::vector<uint32_t> refused_;
+  std::map<uint32_t, KeyChanges> key_changes_;
   std::deque<uint32_t> unsent_removals_;
   std::unordered_set<uint32_t> unanswered_removals_;
 };

@@ -88,6 +88,29 @@ TEST_F(Presence, WatchersSeeTheFirstInAndTheLastOut) {
   EXPECT_THAT(room.Take(1), ElementsAre("left ann"));
 }
 
+TEST_F(Presence, AHolderReceivesOnlyTheChangesOfItsOwnMembers) {
+  const auto client = NewClient();
+  const auto other = NewClient();
+  const Hold ann = Joined(*client, "rooms.1", "ann");
+  const Hold bob = Joined(*client, "rooms.1", "bob");
+  Joined(*client, "rooms.1", "0").Release();
+  ASSERT_TRUE(WaitFor([&] { return other->Count("rooms.1") == 2u; }));
+  std::vector<Hold> others;
+  for (int i = 0; i < 100; ++i) others.push_back(Joined(*other, "rooms.1", std::to_string(i)));
+  ASSERT_TRUE(other->Remove("rooms.1", "bob").get().ok());
+  EXPECT_TRUE(WaitFor([&] { return other->Count("rooms.1") == 102u; }));
+  EXPECT_LT(client->stats().messages_received, 10u);
+}
+
+TEST_F(Presence, AHolderWithMoreMembersThanItMaySelectFollowsTheWholeRoom) {
+  Start("[limits]\nsubscriptions = 10\n");
+  const auto client = NewClient();
+  std::vector<Hold> members;
+  for (int i = 0; i < 30; ++i) members.push_back(Joined(*client, "rooms.1", std::to_string(i)));
+  ASSERT_TRUE(client->Remove("rooms.1", "29").get().ok());
+  EXPECT_TRUE(WaitFor([&] { return client->Count("rooms.1") == 30u; }));
+}
+
 TEST_F(Presence, AClientThatIsCutOffLosesItsMembersAndJoinsThemAgain) {
   TcpProxy proxy(broker_->grpc_port());
   const auto client = NewClient(proxy.address());

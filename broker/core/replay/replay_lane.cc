@@ -61,16 +61,14 @@ void ReplayLane::Select(const KeySelection& keys) {
   if (!keys.more.empty() && reading_ && Find(reading_->name()) != nullptr) {
     read_is_stale_ |= Find(reading_->name())->reads_values() && stale_reads_ < kStaleReadsMax;
   }
-  if (!keys_) keys_.emplace();
-  keys_->insert(keys.more.begin(), keys.more.end());
-  for (const std::string& key : keys.fewer) keys_->erase(key);
+  SelectKeys(keys.more, keys.fewer);
 }
 
 std::vector<std::string> ReplayLane::KeysToLookUp() const {
-  if (!keys_ || stale_reads_ >= kStaleReadsMax) return {};
+  if (!selected() || stale_reads_ >= kStaleReadsMax) return {};
   std::vector<std::string> keys;
   size_t bytes = 0;
-  for (const auto& key : *keys_) {
+  for (const auto& key : *selected()) {
     bytes += keys.emplace_back(key).size() + sizeof(uint32_t);
     if (bytes > kLookedUpBytesMax) return {};
   }
@@ -105,7 +103,7 @@ void ReplayLane::OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_
 // ---- parking
 
 bool ReplayLane::OnlySkips() const {
-  if (!keys_ || keys_->size() > kKeysMax || filter_.kind != FilterKind::kLiteral) return false;
+  if (!selected() || filter_.kind != FilterKind::kLiteral) return false;
   const bool expects_answer =
       asking_ || reading_ || !heard_.empty() || locating_ + looking_up_ != 0;
   if (!resolved_ || refused_ != ErrorCode::kNone || expects_answer || catching_up_ || waiting_)
@@ -118,8 +116,7 @@ bool ReplayLane::OnlySkips() const {
 
 KeyedLane::Wait ReplayLane::WaitsFor() const {
   const Cursor& cursor = cursors_.begin()->second;
-  return {.keys = &*keys_,
-          .next = {cursor.topic->epoch(), cursor.next},
+  return {.next = {cursor.topic->epoch(), cursor.next},
           .until = cursor.next + (kPassedMax - passed_) - 1};
 }
 
@@ -218,7 +215,7 @@ void ReplayLane::CountTaken(Queued fewer) {
 
 void ReplayLane::PushItem(Item item) {
   // It is unknown how many of the lost messages had the selected keys.
-  if (Gap* const gap = keys_ ? std::get_if<Gap>(&item) : nullptr) gap->ForgetCounts();
+  if (Gap* const gap = selected() ? std::get_if<Gap>(&item) : nullptr) gap->ForgetCounts();
   queue_.push_back(std::move(item));
   if (resolved_) NoteReady();
 }
@@ -240,7 +237,7 @@ void ReplayLane::QueueAttached(Cursor& cursor) {
 void ReplayLane::QueueRecord(Cursor& cursor, Ref<const Record> record) {
   QueueAttached(cursor);
   ++cursor.next;
-  if (keys_ && !keys_->contains(record->key())) {
+  if (selected() && !selected()->contains(record->key())) {
     Pass(cursor, 1);
   } else {
     Push(std::move(record));
@@ -258,7 +255,7 @@ void ReplayLane::QueueChunk(Cursor& cursor, Ref<const RecordBatch> chunk) {
   QueueAttached(cursor);
   cursor.next = chunk->end();
   cursor.listing = listings_;
-  if (keys_) {
+  if (selected()) {
     QueueSelected(cursor, *chunk);
   } else {
     CountQueued({chunk->count(), chunk->memory_bytes()});
@@ -272,7 +269,7 @@ void ReplayLane::QueueSelected(Cursor& cursor, const RecordBatch& chunk) {
   ForEachSelected(
       chunk, {}, lanes_.memory(),
       [&](const wire::MessageView& message) {
-        return keys_->contains(message.key) && !Mutated(Mutant::kSelectedUnread);
+        return selected()->contains(message.key) && !Mutated(Mutant::kSelectedUnread);
       },
       [&](Ref<const Record> record) {
         told = record->position().offset + 1;
@@ -293,7 +290,9 @@ void ReplayLane::QueueValues(Cursor& cursor, const ReadAnswer& answer) {
   if (answer.chunk) {
     ForEachSelected(
         *answer.chunk, answer.offsets, lanes_.memory(),
-        [&](const wire::MessageView& message) { return !keys_ || keys_->contains(message.key); },
+        [&](const wire::MessageView& message) {
+          return !selected() || selected()->contains(message.key);
+        },
         [&](Ref<const Record> record) { Push(std::move(record)); });
   }
   if (answer.error == ErrorCode::kNoKeys) {

@@ -130,7 +130,7 @@ class ReplayLane final : public KeyedLane {
   // From now on it skips corrupt messages, also where a cursor has stopped at them.
   void SkipDamaged();
   // The number of selected keys.
-  size_t keys() const { return keys_ ? keys_->size() : 0; }
+  size_t keys() const { return selected() ? selected()->size() : 0; }
   // Resolves the start; after the lane's interest is registered. kNone: Owner::OnReplayResolved
   // is called, now or in time. Otherwise the subscription is refused.
   ErrorCode Begin();
@@ -465,8 +465,6 @@ class ReplayLane final : public KeyedLane {
   std::deque<Ref<const Record>> aside_;
   size_t aside_bytes_ = 0;
 
-  // None: all messages.
-  std::optional<TopicSet> keys_;
   // Messages skipped since the client last got a position.
   uint64_t passed_ = 0;
   bool position_is_planned_ = false;

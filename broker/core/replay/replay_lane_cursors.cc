@@ -268,7 +268,8 @@ ReplayLane::Cursor* ReplayLane::AddCursor(const Ref<const ReplayTopic>& topic) {
     cursor.former = {beginning.gap->topics.front().epoch, kNoOffset};
   }
   if (!resolved_) verdict_ = Worse(verdict_, cursor.verdict);
-  if (start_.at == ReplayStart::At::kLastMatching && !resolved_ && keys_ && start_.value != 0) {
+  if (start_.at == ReplayStart::At::kLastMatching && !resolved_ && selected() &&
+      start_.value != 0) {
     SearchLast(cursor);
     return &cursor;
   }
@@ -298,7 +299,7 @@ void ReplayLane::SearchLast(Cursor& cursor) {
   FindLast({.topic = topic,
             .before = topic->head(),
             .count = start_.value,
-            .keys = *keys_,
+            .keys = *selected(),
             .skip_damaged = start_.skip_damaged,
             .asker = searching_},
            lanes_.AtHome(key_, [topic, kNever](ReplayLane& lane, ErrorCode error, Offset offset) {

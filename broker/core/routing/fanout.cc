@@ -65,10 +65,12 @@ void Fanout::Add(Subscription& subscription, uint64_t since) {
 }
 
 void Fanout::Remove(Subscription& subscription) {
+  if (!parking_.empty()) parking_.Forget(subscription);
+  TakeOut(subscription);
+}
+
+void Fanout::TakeOut(Subscription& subscription) {
   if (subscription.place_ == Subscription::Place::kTwins) return Unlink(subscription);
-  if (subscription.place_ == Subscription::Place::kParked) {
-    parking_.Unpark(static_cast<KeyedLane&>(subscription.lane_));
-  }
   SubscriptionList* const list = index_.Find(subscription.filter());
   BELFRY_CHECK(list != nullptr);
   if (subscription.twins_ != nullptr) return Promote(*subscription.twins_, subscription, *list);
@@ -120,7 +122,7 @@ void Fanout::Deliver(std::span<const RoutedParcel> run, Instant now) {
 void Fanout::ParkIdle() {
   for (Subscription* const subscription : idle_) {
     if (!parking_.Park(*subscription)) continue;
-    Remove(*subscription);
+    TakeOut(*subscription);
     subscription->place_ = Subscription::Place::kParked;
   }
   idle_.clear();

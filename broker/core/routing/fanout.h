@@ -74,6 +74,8 @@ class Fanout {
   Subscription* FindOfLane(SubscriptionList& list, const Lane& lane);
   ByLane* LongList(const SubscriptionList& list);
   void Promote(Subscription& twin, Subscription& elder, SubscriptionList& list);
+  // Of the lists.
+  void TakeOut(Subscription& subscription);
   void ParkIdle();
 
   FilterIndex<SubscriptionList> index_;

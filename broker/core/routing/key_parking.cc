@@ -21,34 +21,70 @@ void KeyedLane::Unpark() {
   if (parked()) parking_->Unpark(*this);
 }
 
+void KeyedLane::SelectKeys(std::span<const std::string> more, std::span<const std::string> fewer) {
+  if (!keys_) keys_.emplace();
+  KeyParking::Topic* const topic = parking_ == nullptr ? nullptr : &parking_->TopicOf(*this);
+  for (const std::string& key : more) {
+    if (keys_->insert(key).second && topic != nullptr) KeyParking::Index(*topic, *this, key);
+  }
+  for (const std::string& key : fewer) {
+    if (keys_->erase(key) != 0 && topic != nullptr) KeyParking::Unindex(*topic, *this, key);
+  }
+}
+
+// ---- the index
+
+KeyParking::Topic& KeyParking::TopicOf(const KeyedLane& lane) {
+  return topics_.find(lane.subscription_->filter().text)->second;
+}
+
+void KeyParking::Index(Topic& topic, KeyedLane& lane, const std::string& key) {
+  topic.by_key[key].emplace(lane.number_, &lane);
+}
+
+void KeyParking::Unindex(Topic& topic, const KeyedLane& lane, const std::string& key) {
+  const auto lanes = topic.by_key.find(key);
+  lanes->second.erase(lane.number_);
+  if (lanes->second.empty()) topic.by_key.erase(lanes);
+}
+
+void KeyParking::Forget(const Subscription& subscription) {
+  const auto found = topics_.find(subscription.filter().text);
+  if (found == topics_.end()) return;
+  Topic& topic = found->second;
+  const auto known = topic.lanes.extract(&subscription);
+  if (known.empty()) return;
+  KeyedLane& lane = *known.mapped();
+  if (lane.parked()) Unpark(topic, lane);
+  for (const std::string& key : *lane.keys_) Unindex(topic, lane, key);
+  lane.parking_ = nullptr;
+  if (topic.lanes.empty()) topics_.erase(found);
+}
+
+// ---- parking
+
 bool KeyParking::Park(Subscription& subscription) {
   auto& lane = static_cast<KeyedLane&>(subscription.lane());
   const KeyedLane::Wait wait = lane.WaitsFor();
-  Topic& topic =
-      topics_.try_emplace(std::string(subscription.filter().text), Topic{wait.next}).first->second;
+  Topic& topic = topics_.try_emplace(subscription.filter().text).first->second;
+  if (topic.parked.empty()) topic.next = wait.next;
   if (topic.next != wait.next) return false;
-  lane.parking_ = this;
-  lane.subscription_ = &subscription;
-  lane.ticket_ = {wait.until, ++tickets_};
-  topic.lanes.emplace(lane.ticket_, &lane);
-  for (const std::string& key : *wait.keys) topic.by_key[key].insert(lane.ticket_);
+  if (lane.parking_ == nullptr) {
+    lane.parking_ = this;
+    lane.subscription_ = &subscription;
+    lane.number_ = ++lanes_;
+    topic.lanes.emplace(&subscription, &lane);
+    for (const std::string& key : *lane.keys_) Index(topic, lane, key);
+  }
+  lane.ticket_ = {wait.until, lane.number_};
+  topic.parked.emplace(*lane.ticket_, &lane);
   return true;
 }
 
-void KeyParking::Unpark(KeyedLane& lane) {
-  const auto topic = topics_.find(lane.subscription_->filter().text);
-  Unpark(topic->second, lane);
-  if (topic->second.lanes.empty()) topics_.erase(topic);
-}
+void KeyParking::Unpark(KeyedLane& lane) { Unpark(TopicOf(lane), lane); }
 
 void KeyParking::Unpark(Topic& topic, KeyedLane& lane) {
-  for (const std::string& key : *lane.WaitsFor().keys) {
-    const auto waiting = topic.by_key.find(key);
-    waiting->second.erase(lane.ticket_);
-    if (waiting->second.empty()) topic.by_key.erase(waiting);
-  }
-  topic.lanes.erase(lane.ticket_);
-  lane.parking_ = nullptr;
+  topic.parked.erase(*std::exchange(lane.ticket_, std::nullopt));
   lane.OnUnparked(topic.next.offset);
   back_(*lane.subscription_);
 }
@@ -57,28 +93,26 @@ void KeyParking::UnparkAll(std::string_view topic) {
   const auto found = topics_.find(topic);
   if (found == topics_.end()) return;
   Topic& all = found->second;
-  while (!all.lanes.empty()) Unpark(all, *all.lanes.begin()->second);
-  topics_.erase(found);
+  while (!all.parked.empty()) Unpark(all, *all.parked.begin()->second);
 }
 
 void KeyParking::Before(std::string_view topic, const Delivery& delivery) {
   const auto found = topics_.find(topic);
-  if (found == topics_.end()) return;
-  Topic& parked = found->second;
-  if (!Follows(delivery, parked.next)) return UnparkAll(topic);
+  if (found == topics_.end() || found->second.parked.empty()) return;
+  Topic& all = found->second;
+  if (!Follows(delivery, all.next)) return UnparkAll(topic);
   for (const RefLoan<const Record>& record : delivery.records) {
-    const std::string_view key = record.object().key();
-    for (auto wanted = parked.by_key.find(key); wanted != parked.by_key.end();
-         wanted = parked.by_key.find(key)) {
-      Unpark(parked, *parked.lanes.at(*wanted->second.begin()));
+    const auto wanted = all.by_key.find(record.object().key());
+    if (wanted == all.by_key.end()) continue;
+    for (const auto& [number, lane] : wanted->second) {
+      if (lane->parked()) Unpark(all, *lane);
     }
   }
-  const Offset end = parked.next.offset + delivery.records.size();
-  while (!parked.lanes.empty() && parked.lanes.begin()->first.first < end) {
-    Unpark(parked, *parked.lanes.begin()->second);
+  const Offset end = all.next.offset + delivery.records.size();
+  while (!all.parked.empty() && all.parked.begin()->first.first < end) {
+    Unpark(all, *all.parked.begin()->second);
   }
-  parked.next.offset = end;
-  if (parked.lanes.empty()) topics_.erase(found);
+  all.next.offset = end;
 }
 
 }  // namespace belfry::core

@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Lanes that select a few keys of one topic and have nothing to do but skip the other messages.
+// Lanes that select keys of one topic and have nothing to do but skip the other messages.
 // They leave the fan-out's list, so that a message costs by the lanes that want its key. A lane
 // returns before the first message that it would not simply skip: one with its key, one that does
 // not follow the last, or the one at which it owes its client a position.
 //
+// A lane's keys enter the index when it is first parked, and stay there while it comes and goes.
+//
 // Threads: Confined to its reactor. Ownership: by the fan-out; it links subscriptions, owns none.
 #pragma once
+
+#include <absl/container/flat_hash_map.h>
 
 #include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <set>
+#include <optional>
+#include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -28,12 +34,7 @@ class KeyParking;
 // Has one subscription, with a literal filter.
 class KeyedLane : public Lane {
  public:
-  // Parking costs by the lane's keys.
-  static constexpr size_t kKeysMax = 64;
-
   struct Wait {
-    // They do not change while the lane is parked.
-    const TopicSet* keys = nullptr;
     Position next;
     // The offset of the message that the lane wants in any case.
     Offset until = 0;
@@ -46,18 +47,24 @@ class KeyedLane : public Lane {
  protected:
   using Lane::Lane;
 
-  bool parked() const { return parking_ != nullptr; }
+  bool parked() const { return ticket_.has_value(); }
   // Call before the keys or the cursor change.
   void Unpark();
+  // None: the lane takes all messages.
+  const std::optional<TopicSet>& selected() const { return keys_; }
+  void SelectKeys(std::span<const std::string> more, std::span<const std::string> fewer);
 
  private:
   friend class KeyParking;
-  // Wait::until, and a number that orders lanes the same way in each run.
+  // Wait::until, and the lane's number.
   using Ticket = std::pair<Offset, uint64_t>;
 
+  std::optional<TopicSet> keys_;
+  // While the keys are in the index. The number orders lanes the same way in each run.
   KeyParking* parking_ = nullptr;
   Subscription* subscription_ = nullptr;
-  Ticket ticket_;
+  uint64_t number_ = 0;
+  std::optional<Ticket> ticket_;
 };
 
 class KeyParking {
@@ -69,6 +76,8 @@ class KeyParking {
   // The subscription's lane is a KeyedLane. False: it stands elsewhere than those that are parked.
   bool Park(Subscription& subscription);
   void Unpark(KeyedLane& lane);
+  // Call before a subscription leaves the fan-out. A lane that is parked returns to the list first.
+  void Forget(const Subscription& subscription);
   void UnparkAll(std::string_view topic);
   // Unparks those that have to see this delivery. The others skip it.
   void Before(std::string_view topic, const Delivery& delivery);
@@ -76,24 +85,31 @@ class KeyParking {
   template <class Test>
   bool All(std::string_view topic, const Test& test) const {
     const auto found = topics_.find(topic);
-    return found == topics_.end() || std::ranges::all_of(found->second.lanes, [&](const auto& one) {
-             return test(*one.second->subscription_);
-           });
+    return found == topics_.end() ||
+           std::ranges::all_of(found->second.parked,
+                               [&](const auto& one) { return test(*one.second->subscription_); });
   }
 
  private:
+  friend class KeyedLane;
+
   struct Topic {
+    // Of the lanes that are parked.
     Position next;
-    std::map<KeyedLane::Ticket, KeyedLane*> lanes{};
-    TopicMap<std::set<KeyedLane::Ticket>> by_key{};
+    std::map<KeyedLane::Ticket, KeyedLane*> parked{};
+    // Parked or not.
+    absl::flat_hash_map<const Subscription*, KeyedLane*> lanes{};
+    TopicMap<std::map<uint64_t, KeyedLane*>> by_key{};
   };
 
-  // Leaves the topic in place.
+  Topic& TopicOf(const KeyedLane& lane);
+  static void Index(Topic& topic, KeyedLane& lane, const std::string& key);
+  static void Unindex(Topic& topic, const KeyedLane& lane, const std::string& key);
   void Unpark(Topic& topic, KeyedLane& lane);
 
   const std::function<void(Subscription&)> back_;
   TopicMap<Topic> topics_;
-  uint64_t tickets_ = 0;
+  uint64_t lanes_ = 0;
 };
 
 }  // namespace belfry::core

@@ -20,8 +20,8 @@ export interface KeyOwner {
   serving: Serving;
   /** The client's holder topic. */
   holder(): string;
-  /** The broker has confirmed the subscriptions to the holder and to the log. */
-  isReady(): boolean;
+  /** The broker has confirmed the subscriptions to the holder and to the log, which will bring the messages of this key. */
+  isReady(key: HeldKey): boolean;
   /** Why the broker refuses one of them for now. */
   refusal(): BelfryError | undefined;
   /** The broker refuses a write until it has memory or disk space again. */
@@ -170,7 +170,7 @@ export class HeldKey implements ClaimOwner {
     }
     if (this.#stage === 'to release') {
       void this.#write(undefined);
-    } else if (this.#stage === 'to write' && this.#owner.isReady()) {
+    } else if (this.#stage === 'to write' && this.#owner.isReady(this)) {
       // Clients that see a member can ask it at once.
       if (this.kind === 'lease') void this.#write(this.#claims[0]);
       else if (this.#claims.filter(claim => !this.#serve(claim)).length === 0) void this.#write(this.#claims.at(-1));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Follows the log of a topic in which a client holds values, and so learns of every value that is removed, by whatever cause.
+// Follows a client's own keys in the log of a topic, and so learns of each that is removed, by whatever cause.
 import type { Claim } from './claim.js';
 import { watch, type Link, type OwnTopic } from './client-topics.js';
 import { BelfryError } from './errors.js';
@@ -22,6 +22,8 @@ export class HeldTopic implements KeyOwner {
   readonly #onEmpty: () => void;
   #log: Subscription | undefined;
   #confirmed = false;
+  // The keys that the broker may not select by the time of their first write.
+  readonly #unselected = new Set<HeldKey>();
   // Of the log in which the subscription has a position.
   #epoch: string | undefined;
   #epochCheck: NodeJS.Timeout | undefined;
@@ -39,16 +41,17 @@ export class HeldTopic implements KeyOwner {
   add(claim: Claim): void {
     const key = this.keys.get(claim.key) ?? new HeldKey(this, claim);
     if (key.kind !== claim.kind) throw new BelfryError('CONDITION_FAILED', `${claim.name} is a ${key.kind} of this client, and cannot be both`, { told: true });
-    this.#log ??= this.#follow();
+    this.#log ??= this.#follow([claim.key]);
     this.keys.set(claim.key, key);
+    if (this.#log.keys?.has(claim.key) === false) this.#select(this.#log, key);
     key.add(claim);
   }
 
   holder(): string {
     return this.#holder.name;
   }
-  isReady(): boolean {
-    return this.#confirmed && this.#holder.isOpen;
+  isReady(key: HeldKey): boolean {
+    return this.#confirmed && this.#holder.isOpen && !this.#unselected.has(key);
   }
   refusal(): BelfryError | undefined {
     return this.#holder.refusal ?? this.#log?.route?.refusal;
@@ -67,14 +70,22 @@ export class HeldTopic implements KeyOwner {
   forget(key: HeldKey): void {
     if (this.keys.get(key.key) !== key) return;
     this.keys.delete(key.key);
-    if (this.keys.size > 0) return;
+    if (this.keys.size > 0) return this.#log?.keys && this.#log.removeKeys([key.key]);
     clearTimeout(this.#epochCheck);
     this.#log?.end(undefined);
     this.#onEmpty();
   }
 
-  #follow(): Subscription {
+  #select(log: Subscription, key: HeldKey): void {
+    // A change of keys is sent ahead of the next publish, unless it has to wait for the answer to the subscription itself.
+    if (log.route?.state === 'sent') this.#unselected.add(key);
+    const onAnswer = () => void (this.#unselected.delete(key) && key.reconcile());
+    log.addKeys([key.key]).then(onAnswer, onAnswer);
+  }
+  // Without `keys`: all of them.
+  #follow(keys: string[] | undefined): Subscription {
     const log = this.link.subscribe(new CheckedFilter({ topic: this.#name }), message => this.#onMessage(message), {
+      keys,
       onAttached: ({ next }) => this.#setEpoch(next.epoch),
       // If the log is gone and no other has begun, a new session gets this verdict without a gap.
       onStarted: verdict => verdict === 'reset' && this.#doubt(),
@@ -87,6 +98,10 @@ export class HeldTopic implements KeyOwner {
     }, why => {
       this.#log = undefined;
       this.#confirmed = false;
+      if (keys !== undefined && (why.code === 'RESUME_TOO_LARGE' || why.code === 'TOO_MANY_SUBSCRIPTIONS')) {
+        this.#log = this.#follow(undefined);
+        return this.#doubt();
+      }
       const error = why.code === 'NO_REPLAY' ? new BelfryError('NO_KEYS', `${this.#name} has no key-value store`) : why;
       for (const key of [...this.keys.values()]) key.fail(error);
     });

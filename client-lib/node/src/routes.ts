@@ -142,6 +142,8 @@ export class Routes {
 
   changeKeys(subscription: Subscription): void {
     const { route, keys } = subscription;
+    // The broker has the earlier keys, and gets the change after its answer.
+    if (route?.state === 'sent') return;
     if (route?.state !== 'confirmed') return keys!.restart();
     this.#unsent.add(route);
     this.#wake();

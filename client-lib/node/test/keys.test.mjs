@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { InvalidOption } from 'belfry';
-import { eventually, Stage } from './stage.mjs';
+import { eventually, PATIENCE_MS, Stage } from './stage.mjs';
 
 const stage = new Stage();
 let broker;
@@ -59,6 +59,23 @@ test('a change survives a broken connection', async () => {
   for (const key of ['a', 'b']) await publish(key, key);
   await eventually('it has arrived', () => received.length > 0);
   assert.deepEqual(received, ['b']);
+});
+
+test('a key that is added while the broker has yet to answer the subscription is selected', async () => {
+  const first = await stage.broker({ name: 'own', data: 'own' });
+  const received = [];
+  const client = await stage.connect(await stage.proxy(first));
+  const messages = await client.subscribe(topic, message => received.push(message.text()), { keys: ['a'] });
+  await first.kill();
+  const restarted = stage.broker({ name: 'own', data: 'own', port: first.ports.grpc });
+  // Through the proxy, the answer takes several turns of this event loop.
+  for (const deadline = Date.now() + PATIENCE_MS; messages.route.state !== 'sent'; await new Promise(setImmediate)) {
+    assert.ok(Date.now() < deadline, 'the client subscribes again');
+  }
+  await Promise.all([messages.addKeys(['b']), restarted]);
+  for (const key of ['b', 'a']) await client.publish(topic, key, { key, ack: 'stored' });
+  await eventually('the last has arrived', () => received.includes('a'));
+  assert.deepEqual(received, ['b', 'a']);
 });
 
 test('many keys at once', async () => {

@@ -18,6 +18,23 @@ before(async () => {
 beforeEach(() => (topic = `state.${++tests}`));
 after(() => stage.end());
 
+test('a holder receives only the changes of its own members', async () => {
+  const client = await stage.connect(broker, { name: 'holder' });
+  await Promise.all(['ann', 'bob'].map(member => client.join(topic, member, 'x')));
+  await Promise.all(Array.from({ length: 100 }, (_, i) => watcher.join(topic, `${i}`, 'x')));
+  await watcher.remove(topic, 'bob');
+  await eventually('bob has returned', async () => (await watcher.count(topic)) === 102);
+  const sessions = (await belfry(broker, 'sessions', '--json')).trim().split('\n').map(line => JSON.parse(line));
+  assert.ok(sessions.find(session => session.client_id === 'holder').delivered < 10);
+});
+
+test('a holder with more members than it may select follows the whole room', async () => {
+  const client = await stage.connect(await stage.broker({ name: 'small', data: 'small', sets: ['limits.subscriptions=10'] }));
+  for (let i = 0; i < 30; ++i) await client.join(topic, `${i}`, 'x');
+  await client.remove(topic, '29');
+  await eventually('it has returned', async () => (await client.count(topic)) === 30);
+});
+
 test('a member joins, changes its data and leaves', async () => {
   const client = await stage.connect(broker);
   assert.deepEqual([await watcher.count(topic), await watcher.members(topic)], [0, []]);

@@ -8,10 +8,10 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { connect } from 'belfry';
-import { bin, eventually, freePorts, HOST, Stage as Programs } from '../../../tests/integration/node/support.mjs';
+import { bin, eventually, freePorts, HOST, PATIENCE_MS, Stage as Programs } from '../../../tests/integration/node/support.mjs';
 import { Proxy } from './proxy.mjs';
 
-export { eventually, HOST };
+export { eventually, HOST, PATIENCE_MS };
 export const PACKAGE = dirname(dirname(fileURLToPath(import.meta.url)));
 
 const TOPICS = `

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The key-value store, members and leases."""
 import asyncio
+import json
 from datetime import timedelta
 
 import pytest
@@ -65,6 +66,28 @@ async def test_members_join_update_leave_and_are_handed_over(stage, broker):
     await other.close(hand_over=True)
     await eventually("all events have come", lambda: len(events) == 7)
     assert events == ["ann joined", "ann updated", "ann left", "bob joined", "bob left", "cy joined", "cy gone"]
+
+
+async def test_a_holder_receives_only_the_changes_of_its_own_members(stage, broker):
+    holder, other = await stage.connect(broker, name="holder"), await stage.connect(broker)
+    watched = await other.mirror("state.hall")
+    await asyncio.gather(*(holder.join("state.hall", member) for member in ("ann", "bob")))
+    await asyncio.gather(*(other.join("state.hall", str(n)) for n in range(100)))
+    first = (await other.get("state.hall", "bob")).id
+    await other.remove("state.hall", "bob")
+    await eventually("bob has returned", lambda: any(each.key == "bob" and each.id != first for each in watched))
+    sessions = map(json.loads, command(broker, "sessions", "--json").splitlines())
+    assert next(each["delivered"] for each in sessions if each["client_id"] == "holder") < 10
+
+
+async def test_a_holder_with_more_members_than_it_may_select_follows_the_whole_room(stage):
+    client = await stage.connect(stage.broker("small", limits__subscriptions=10))
+    for n in range(30):
+        await client.join("state.hall", str(n))
+    watched = await client.mirror("state.hall")
+    first = (await client.get("state.hall", "29")).id
+    await client.remove("state.hall", "29")
+    await eventually("it has returned", lambda: any(each.key == "29" and each.id != first for each in watched))
 
 
 async def test_a_lease_has_one_holder_at_a_time(stage, broker):

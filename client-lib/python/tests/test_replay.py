@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 import pytest
 
 import belfry
-from stage import command, eventually, fails_with, texts
+from stage import command, eventually, fails_with, looks, texts
 
 
 async def fill(client, topic, count, size=0):
@@ -100,6 +100,21 @@ async def test_keys_change_while_the_subscription_runs(stage, broker):
     for key in ("a", "b", "c", "many 9999"):
         await client.publish("log.a", key, key=key, ack="stored")
     assert await texts(messages, 2) == ["b", "many 9999"]
+
+
+async def test_a_key_that_is_added_before_the_answer_to_the_subscription_is_selected(stage, broker):
+    client = await stage.connect(await stage.proxy(broker))
+    messages = await client.subscribe("log.a", keys=["a"])
+    broker.kill()
+    broker.start()
+    # Through the proxy, the answer takes several turns of this event loop.
+    for is_sent in looks("the client subscribes again", lambda: messages._subscriber.route.state == "sent"):
+        if not is_sent:
+            await asyncio.sleep(0)
+    await messages.add_keys(["b"])
+    for key in ("b", "a"):
+        await client.publish("log.a", key, key=key, ack="stored")
+    assert await texts(messages, 1) == ["b"]
 
 
 class BlockingStore(dict):

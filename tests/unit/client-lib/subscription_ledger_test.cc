@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client-lib/src/subscription_ledger.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -53,6 +54,24 @@ TEST_F(SubscriptionLedgerTest, KindsAndTextsAreSent) {
   EXPECT_EQ(batch.subscriptions(2).filter().kind(), v1::FILTER_KIND_GLOB);
   EXPECT_EQ(batch.subscriptions(2).filter().text(), "a*");
   EXPECT_FALSE(ledger_.HasWork());
+}
+
+TEST_F(SubscriptionLedgerTest, OnlyChangesOfKeysAreSentUntilTheSessionResumes) {
+  ledger_.Add(1, Literal("a"), OverflowPolicy::kDropOldest, [] {
+    v1::Subscribe all;
+    all.add_keys("all");
+    return all;
+  });
+  Next();
+  Result(1, v1::VERDICT_NEW);
+  ledger_.ChangeKey(1, "more", true);
+  ledger_.ChangeKey(1, "fewer", false);
+  const v1::Subscribe change = Next().subscribe().subscriptions().at(0);
+  EXPECT_THAT(change.keys(), testing::ElementsAre("more"));
+  EXPECT_THAT(change.without_keys(), testing::ElementsAre("fewer"));
+  EXPECT_FALSE(ledger_.HasWork());
+  ledger_.OnResumedSession();
+  EXPECT_THAT(Next().subscribe().subscriptions().at(0).keys(), testing::ElementsAre("all"));
 }
 
 TEST_F(SubscriptionLedgerTest, WhatEndsBeforeItWasToldIsNeverTold) {

@@ -163,7 +163,7 @@ class HeldKey:
             self._stage = "to write"
         if self._stage == "to release":
             self._write(None)
-        elif self._stage == "to write" and self._topic.is_ready:
+        elif self._stage == "to write" and self._topic.is_ready(self):
             if self.kind == "lease":
                 self._write(self.claims[0])
             elif all([self._serve(claim) for claim in self.claims]):  # Clients that see a member can ask it at once.

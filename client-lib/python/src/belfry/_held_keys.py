@@ -24,7 +24,7 @@ _CHECK_CONTACT_EVERY = 0.1
 
 
 class HeldTopic:
-    """Follows the log of a topic, and so learns of every key that is removed, by whatever cause."""
+    """Follows the client's own keys in the log of a topic, and so learns of each that is removed, by whatever cause."""
 
     def __init__(self, name: str, serving: Serving, holder: OwnTopic, on_empty: Callable[[str], None]) -> None:
         self.name, self.serving, self.connection, self.holder = name, serving, serving.connection, holder
@@ -34,11 +34,12 @@ class HeldTopic:
         self._log: Subscriber | None = None
         # Of the log in which the subscription has a position.
         self._epoch: str | None = None
+        # The keys that the broker may not select by the time of their first write.
+        self._unselected: set[HeldKey] = set()
 
-    @property
-    def is_ready(self) -> bool:
-        """The broker has confirmed the subscriptions to the log and to the holder."""
-        return self._log is not None and self._log.confirmed and self.holder.is_open
+    def is_ready(self, key: HeldKey) -> bool:
+        """The broker has confirmed the subscriptions to the holder and to the log, which will bring the key's messages."""
+        return self._log is not None and self._log.confirmed and self.holder.is_open and key not in self._unselected
 
     @property
     def refusal(self) -> BelfryError | None:
@@ -50,9 +51,9 @@ class HeldTopic:
         if key.kind != claim.kind:
             raise BelfryError("CONDITION_FAILED", f"{claim.name} is a {key.kind} of this client, and cannot be both")
         if self._log is None:
-            self._log = Subscriber(self.connection, CheckedFilter(LITERAL, self.name), self._on_message, start="now",
-                                   on_gap=lambda _: self._each(HeldKey.doubt), on_event=self._on_event)
-            self._log.watch(lambda: self._each(HeldKey.reconcile), self._on_failed)
+            self._follow([claim.key])
+        else:
+            self._select(self._log, key)
         self.keys[claim.key] = key
         key.add(claim)
 
@@ -71,13 +72,41 @@ class HeldTopic:
             if self._log is not None:
                 self._log.end()
             self._on_empty(self.name)
+        elif self._log is not None and self._log.keys is not None:
+            self._log.keys.remove([key.key])
+            self.connection.routes.change_keys(self._log)
+
+    def _follow(self, keys: list[str] | None) -> None:
+        """Without `keys`: all of them."""
+        self._log = Subscriber(self.connection, CheckedFilter(LITERAL, self.name), self._on_message, start="now",
+                               keys=keys, on_gap=lambda _: self._each(HeldKey.doubt), on_event=self._on_event)
+        self._log.watch(lambda: self._each(HeldKey.reconcile), self._on_failed)
+
+    def _select(self, log: Subscriber, key: HeldKey) -> None:
+        def on_answer(answer: "asyncio.Future[None]") -> None:
+            # The end of the subscription is handled where it is watched.
+            answer.exception()
+            if key in self._unselected:
+                self._unselected.remove(key)
+                key.reconcile()
+        if log.keys is None or key.key in log.keys.wanted:
+            return
+        # A change of keys is sent ahead of the next publish, unless it has to wait for the answer to the subscription.
+        if log.route is not None and log.route.state == "sent":
+            self._unselected.add(key)
+        log.keys.add([key.key]).add_done_callback(on_answer)
+        self.connection.routes.change_keys(log)
 
     def _each(self, step: Callable[[HeldKey], None]) -> None:
         for key in list(self.keys.values()):
             step(key)
 
     def _on_failed(self, why: BelfryError) -> None:
+        selected = self._log is not None and self._log.keys is not None
         self._log = None
+        if selected and why.code in ("RESUME_TOO_LARGE", "TOO_MANY_SUBSCRIPTIONS"):
+            self._follow(None)
+            return self._each(HeldKey.doubt)
         if why.code == "NO_REPLAY":
             why = BelfryError("NO_KEYS", f"{self.name} has no key-value store", advise=True)
         self._each(lambda key: key.refuse(why))

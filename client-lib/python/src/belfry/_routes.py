@@ -131,6 +131,9 @@ class Routes:
 
     def change_keys(self, subscriber: Subscriber) -> None:
         assert subscriber.route is not None and subscriber.keys is not None
+        # The broker has the earlier keys, and gets the change after its answer.
+        if subscriber.route.state == "sent":
+            return
         if subscriber.route.state != "confirmed":
             return subscriber.keys.release()
         self._unsent[subscriber.route] = None

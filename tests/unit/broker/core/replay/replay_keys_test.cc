@@ -81,6 +81,16 @@ TEST_F(ReplayKeysTest, AKeyThatIsAddedBeginsWhereTheTopicIs) {
                                            "lane 4: log.a=c@6"));
 }
 
+TEST_F(ReplayKeysTest, KeysThatChangeWhileTheReaderSkipsTakeEffect) {
+  SubscribeAndSkip();
+  KeySelection many{.fewer = {"a"}};
+  for (int i = 0; i < 1000; ++i) many.more.push_back(std::to_string(i));
+  Subscribe(kTopic, Start(At::kNow), 1, many);
+  Seen();
+  for (const char* key : {"other", "a", "other", "999", "other", "b"}) Send(key, 1);
+  EXPECT_THAT(Seen(), testing::ElementsAre("lane 4: log.a=999@4", "lane 5: log.a=b@6"));
+}
+
 TEST_F(ReplayKeysTest, TheStateOfOneKeyTakesOneRead) {
   node_.catalog().settings().keys = 1000;
   for (int i = 0; i < 1000; ++i) PublishKey("log.a", std::to_string(i), std::string(4096, 'x'));
