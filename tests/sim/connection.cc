@@ -157,6 +157,7 @@ std::unique_ptr<core::Session> Connection::OpenNew() {
   if (!hello_.plain) options.resume_token = "token " + std::to_string(world_.prng.Next());
   options.reconnected = !hello_.resume_token.empty();
   options.heartbeat = world_.swarm.heartbeat;
+  options.cuts_through = world_.prng.Percent(world_.swarm.cut_through_percent);
   if (options.reconnected) world_.coverage.Note(Seen::kReconnected);
   ErrorCode refused = ErrorCode::kNone;
   const bool reconnected = options.reconnected;

@@ -70,6 +70,9 @@ TEST_F(Mutants, GapMovesInSweepIsKilledBy_I6_I9) {
   ExpectKilled(Mutant::kGapMovesInSweep, {"I6", "I9"});
 }
 TEST_F(Mutants, GapsNotMergedIsKilledBy_I16) { ExpectKilled(Mutant::kGapsNotMerged, {"I16"}); }
+TEST_F(Mutants, CutThroughOvertakesIsKilled) {
+  ExpectKilled(Mutant::kCutThroughOvertakes, {"I2", "I3", "I4", "I5", "I6"});
+}
 TEST_F(Mutants, WrongLaneIsKilledBy_I2) { ExpectKilled(Mutant::kWrongLane, {"I2"}); }
 TEST_F(Mutants, ParkedLanesAgeIsKilledBy_I9) { ExpectKilled(Mutant::kParkedLanesAge, {"I9"}); }
 

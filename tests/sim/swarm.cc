@@ -58,6 +58,7 @@ Swarm::Swarm(Prng& prng) {
   pipe_frames = prng.OneIn(2) ? prng.Between(1, 3) : prng.Between(4, 64);
   payload_bytes_max = prng.OneIn(4) ? 400 : 40;
   keys = prng.Between(1, 4);
+  cut_through_percent = 50 * prng.Below(3);
   topics = MakeTopics(prng);
   filters = MakeFilters(prng, topics);
   for (size_t i = 0; i < 4; ++i) policies[i] = prng.OneIn(2);

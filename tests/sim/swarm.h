@@ -38,6 +38,8 @@ struct Swarm {
 
   // Which of core::OverflowPolicy are used.
   bool policies[4] = {true, false, false, false};
+  // So many in a hundred sessions send a lone message past their lanes: none, half or all.
+  size_t cut_through_percent = 0;
   bool floods = false;
   bool stalls = false;
   bool breaks = false;

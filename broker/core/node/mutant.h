@@ -28,6 +28,7 @@ enum class Mutant : uint8_t {
   // session.cc, sent_frames.cc
   kGapAfterTheFrame,
   kWrongLane,
+  kCutThroughOvertakes,
   kReconnectGapForgotten,
   kUnsubscribeIgnored,
   kRetryPublishedTwice,

@@ -22,7 +22,14 @@ struct Delivery {
   // Counts fan-outs, so that a lane knows what it has had.
   uint64_t number = 0;
   Cut cut = 0;
+  // The turn ends after it, so a session that has nothing else to send need not queue it.
+  bool is_last = false;
 
+  // Of the group, or of the first record.
+  size_t first_bytes() const {
+    return group == nullptr ? records.front().object().bytes().size()
+                            : group->object().framed().size();
+  }
   bool has_position() const { return group == nullptr && records.front().object().has_position(); }
 };
 

@@ -95,7 +95,7 @@ void Fanout::Promote(Subscription& twin, Subscription& elder, SubscriptionList& 
   if (ByLane* by_lane = LongList(list); by_lane != nullptr) (*by_lane)[&twin.lane_] = &twin;
 }
 
-void Fanout::Deliver(std::span<const RoutedParcel> run, Instant now) {
+void Fanout::Deliver(std::span<const RoutedParcel> run, Instant now, bool is_last) {
   const RoutedParcel& first = run.front();
   const uint64_t number = ++fanout_number_;
   std::optional<RefLoan<const RecordGroup>> group;
@@ -104,7 +104,7 @@ void Fanout::Deliver(std::span<const RoutedParcel> run, Instant now) {
   } else {
     for (const RoutedParcel& routed : run) loans_.emplace_back(routed.parcel.record());
   }
-  const Delivery delivery{loans_, group ? &*group : nullptr, number, first.cut};
+  const Delivery delivery{loans_, group ? &*group : nullptr, number, first.cut, is_last};
   if (!parking_.empty()) parking_.Before(first.parcel.topic(), delivery);
   index_.Match(first.parcel.topic(), [&](SubscriptionList& list) {
     for (Subscription* s = list.first; s != nullptr; s = s->next_) {

@@ -49,8 +49,8 @@ class Fanout {
 
   // Queues these messages once in each lane that matches: a group, or records. They are of one
   // topic and cut number, matched by one version of the interest table, and all have a position or
-  // none has.
-  void Deliver(std::span<const RoutedParcel> run, Instant now);
+  // none has. `is_last`: see Delivery.
+  void Deliver(std::span<const RoutedParcel> run, Instant now, bool is_last = false);
   // So many messages of the topic, matched by that version of the interest table, were lost on the
   // way here: tells each lane that matches, once. Subscriptions up to `told_through` know already.
   void Lose(std::string_view topic, uint64_t count, uint64_t interest_version,

@@ -115,15 +115,16 @@ bool Router::CheckOrder(const RoutedParcel& routed) {
   return !verdict.is_late;
 }
 
-void Router::DeliverRun() {
+void Router::DeliverRun(bool is_last) {
   if (run_.empty()) return;
-  fanout_.Deliver(run_, context_.now());
+  fanout_.Deliver(run_, context_.now(), is_last);
   run_.clear();
 }
 
 void Router::Flush() {
-  DeliverAll();
+  SendGathered();
   outboxes_.Flush();
+  DeliverRun(/*is_last=*/true);
   // How many subscribers there are may change without a new version.
   gathered_.asked_at = KnownInterest::kEverything;
 }

@@ -121,7 +121,7 @@ class Router {
   void Add(const Message&... message);
   void SendGathered();
   void Send(const RoutedParcel& routed, const DestinationSet& destinations);
-  void DeliverRun();
+  void DeliverRun(bool is_last = false);
   // Reports the offsets that a stored record has overtaken. Returns false if the record is late.
   bool CheckOrder(const RoutedParcel& routed);
   void SendLoss(Gap gap, uint64_t known_through, uint64_t interest_version,

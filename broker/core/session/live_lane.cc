@@ -62,6 +62,7 @@ Duration LiveLane::oldest_age(Instant now) const {
 
 void LiveLane::Deliver(const Delivery& delivery, Instant now) {
   if (!accepted_.Contains(delivery.cut)) return;
+  if (delivery.is_last && owner_.CutThrough(*this, delivery, now)) return;
   Pushed all;
   const auto push = [&](Parcel parcel) {
     const Pushed pushed = Push(std::move(parcel), now);

@@ -64,6 +64,10 @@ class LiveLane final : public Lane {
     virtual void OnJoined(LiveLane& lane, const Subscription& subscription) = 0;
     // In the middle of a fan-out: nothing may be unlinked.
     virtual void OnQueued(LiveLane& lane, const Pushed& pushed, Instant now) = 0;
+    // Returns true if it has sent the delivery, so that the lane does not queue it.
+    virtual bool CutThrough(const LiveLane& /*lane*/, const Delivery&, Instant /*now*/) {
+      return false;
+    }
     virtual void OnGap() = 0;
 
    protected:

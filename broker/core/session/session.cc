@@ -416,6 +416,33 @@ void Session::OnQueued(LiveLane& lane, const LiveLane::Pushed& pushed, Instant n
   Touch();
 }
 
+bool Session::MayCutThrough(const LiveLane& lane, const Delivery& delivery) {
+  // The queue costs little beside more bytes, and may have to part a larger group.
+  constexpr size_t kBytesMax = 4096;
+  const bool is_one_parcel = delivery.group == nullptr ? delivery.records.size() == 1
+                                                       : lane.TakesGroup(delivery.group->object());
+  if (!options_.cuts_through || !is_one_parcel || delivery.first_bytes() > kBytesMax) return false;
+  if (sink_ == nullptr || retired_ || move_in_ != nullptr || move_out_ != nullptr) return false;
+  const bool is_idle = !touched_ && lane.empty() && subscribe_results_.empty();
+  return (is_idle || Mutated(Mutant::kCutThroughOvertakes)) && !sent_.HasUnwritten() &&
+         host_.unwritten_bytes < host_.context.pools.unwritten_deliveries && sink_->writable() &&
+         !guard_.Ended(host_.context.clock);
+}
+
+bool Session::CutThrough(const LiveLane& lane, const Delivery& delivery, Instant now) {
+  if (!MayCutThrough(lane, delivery)) return false;
+  const Parcel& parcel = delivery.group == nullptr
+                             ? host_.scratch.emplace_back(delivery.records.front().Take())
+                             : host_.scratch.emplace_back(delivery.group->Take());
+  host_.replay_lanes.pace().NoteLive(now);
+  host_.unwritten_bytes += parcel.framed_bytes();
+  delivered_ += parcel.messages();
+  host_.context.counters.deliveries_out.Add(parcel.messages());
+  sent_at_ = now;
+  sent_.SendDeliver(*sink_, Mutated(Mutant::kWrongLane) ? 0 : lane.id(), host_.scratch);
+  return true;
+}
+
 void Session::Count(const LiveLane::Pushed& pushed, Instant now) {
   if (pushed.dropped != 0) trail_.dropped_at = now;
   host_.context.counters.dropped.Add(pushed.dropped);

@@ -78,6 +78,8 @@ struct SessionOptions {
   bool internal = false;
   // The sink leaves out messages that this login does not permit. Null: it leaves out none.
   std::shared_ptr<const rights::Login> narrow_login{};
+  // The sink's SendDeliver ends no session and no subscription, so it may be called in a fan-out.
+  bool cuts_through = false;
   // The resume token of the client's last session, and how many frames it has had there. They claim
   // its standby, if there is one.
   std::string last_token{};
@@ -282,6 +284,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   void OnJoined(LiveLane& lane, const Subscription& subscription) override;
   void OnJoined(ReplayLane& lane, const Subscription& subscription) override;
   void OnQueued(LiveLane& lane, const LiveLane::Pushed& pushed, Instant now) override;
+  bool CutThrough(const LiveLane& lane, const Delivery& delivery, Instant now) override;
   void OnGap() override;
   void OnReplayResolved(ReplayLane& lane, ErrorCode error) override;
   bool gives_way() const override { return !options_.internal; }
@@ -296,6 +299,8 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   void Trim();
   void Count(const LiveLane::Pushed& pushed, Instant now);
   void Warn(LiveLane& lane, Instant now);
+  // Whether the flush of this turn would send just this delivery, in one frame.
+  bool MayCutThrough(const LiveLane& lane, const Delivery& delivery);
   void FlushFrames(Instant now);
   void FlushNotices();
   void FlushSubscribeResults();

@@ -48,7 +48,7 @@ struct SessionHost {
   // Writes the sinks' output to their sockets, in the midst of a large flush. If it returns false,
   // the other sessions wait for the next turn, which it has requested. Unset: nothing is written.
   std::function<bool()> write_out{};
-  // Delivered since the flush began, or since write_out.
+  // Delivered since the last flush ended, or since write_out.
   size_t unwritten_bytes = 0;
 };
 

@@ -147,7 +147,6 @@ bool Sessions::End(SessionId id, ErrorCode reason) {
 
 bool Sessions::Flush() {
   host_.flushing.swap(host_.touched);
-  host_.unwritten_bytes = 0;
   const Instant now = context_.now();
   const size_t unwritten_max = context_.pools.unwritten_deliveries;
   for (auto next = host_.flushing.begin(); next != host_.flushing.end(); ++next) {
@@ -166,6 +165,7 @@ bool Sessions::Flush() {
     if (session->retired() && session->parked()) Unpark(session->id());
   }
   host_.flushing.clear();
+  host_.unwritten_bytes = 0;
   return true;
 }
 

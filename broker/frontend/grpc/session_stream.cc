@@ -227,6 +227,7 @@ void SessionStream::BeginSession(const v1::Hello& hello) {
     options.resume_token =
         WithHomeRegion(NewResumeToken(), hello.resume_token(), context_.endpoints.Get()->region);
     options.reconnected = !hello.resume_token().empty();
+    options.cuts_through = true;
     options.last_token = hello.resume_token();
     options.last_frames = hello.received_through();
     options.heartbeat = context_.heartbeat;

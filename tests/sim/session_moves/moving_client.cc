@@ -194,6 +194,7 @@ void MovingClient::OnHello(const std::string& token, uint64_t frames) {
                               .incarnation = 1,
                               .resume_token = fmt::format("{} {}", name_, ++tokens_),
                               .reconnected = !token.empty(),
+                              .cuts_through = tokens_ % 2 == 0,
                               .last_token = token,
                               .last_frames = frames},
                              &refused);
