@@ -37,6 +37,8 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   }
   // A queue is filling up: tasks that are posted must not wait until the connection has been read.
   virtual void Hurry() {}
+  // A task that is posted now waits for no other, nor for a thread of the application.
+  virtual bool StartsAtOnce() const { return is_inline_ && is_idle(); }
 
   // Whether this thread runs one of our tasks, so that waiting for them would wait for itself.
   bool Inside() const;
@@ -150,6 +152,7 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   };
 
   virtual void Submit(Task task);
+  bool is_idle() const { return outstanding_.load(std::memory_order_relaxed) == 0; }
   // Between the two, it is not idle.
   void Retain() { outstanding_.fetch_add(1); }
   void Release() { Lower(outstanding_, 1); }

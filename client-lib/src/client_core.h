@@ -214,7 +214,11 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   bool OnAttached(std::string_view body);
   bool OnPublished(std::string_view body);
   bool OnControl(const ServerFrameHead& head);
-  void CountReceived(size_t bytes, bool numbered, size_t messages);
+  void CountReceived(size_t bytes, bool numbered);
+  // Returns true if an acknowledgement is due.
+  bool NoteReceived(size_t bytes, bool numbered) BELFRY_REQUIRES(mutex_);
+  void SendWhatIsDue() BELFRY_EXCLUDES(mutex_);
+  bool OnDeliver(FrameBytes frame, std::string_view body);
 
   // Why a publish cannot be taken; none if it can.
   Error CheckOpen(std::string_view payload) const BELFRY_REQUIRES(mutex_);

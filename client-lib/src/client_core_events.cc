@@ -19,10 +19,14 @@ void ClientCore::OnReached(std::string address) {
 }
 
 void ClientCore::OnFrame(FrameBytes frame) {
+  const size_t size = frame.bytes.size();
   ServerFrameHead head;
   bool sense = ReadServerFrameHead(frame.bytes, &head);
+  if (sense && head.kind == ServerFrameKind::kDeliver) {
+    if (OnDeliver(std::move(frame), head.body)) return;
+    sense = false;
+  }
   bool numbered = false;
-  size_t messages = 0;
   if (sense) {
     numbered = head.numbered();
     {
@@ -34,15 +38,6 @@ void ClientCore::OnFrame(FrameBytes frame) {
   }
   if (sense) {
     switch (head.kind) {
-      case ServerFrameKind::kDeliver: {
-        const auto batch = ParseDeliver(frame, head.body);
-        sense = batch != nullptr;
-        if (sense) {
-          if (const auto full = fanout_.Deliver(batch)) GiveUpLane(full);
-          messages = batch->records.size();
-        }
-        break;
-      }
       case ServerFrameKind::kPublished:
         sense = OnPublished(head.body);
         break;
@@ -64,7 +59,7 @@ void ClientCore::OnFrame(FrameBytes frame) {
     }
   }
   if (sense) {
-    CountReceived(frame.bytes.size(), numbered, messages);
+    CountReceived(size, numbered);
     return;
   }
   Work work;
@@ -76,14 +71,37 @@ void ClientCore::OnFrame(FrameBytes frame) {
   Perform(work);
 }
 
-void ClientCore::CountReceived(size_t bytes, bool numbered, size_t messages) {
+bool ClientCore::OnDeliver(FrameBytes frame, std::string_view body) {
+  const size_t size = frame.bytes.size();
+  const auto batch = ParseDeliver(std::move(frame), body);
+  bool owes_ack = false;
   {
-    MutexLock lock(mutex_);
-    ++traffic_.frames_received;
-    traffic_.bytes_received += bytes;
-    traffic_.messages_received += messages;
-    if (numbered && !machine_.OnNumbered(bytes)) return;
+    const MutexLock lock(mutex_);
+    machine_.OnHeard(clock_->Now());
+    if (batch == nullptr || !machine_.in_session()) return false;
+    traffic_.messages_received += batch->records.size();
+    owes_ack = NoteReceived(size, /*numbered=*/true);
   }
+  if (const auto full = fanout_.Deliver(batch)) GiveUpLane(full);
+  if (owes_ack) SendWhatIsDue();
+  return true;
+}
+
+bool ClientCore::NoteReceived(size_t bytes, bool numbered) {
+  ++traffic_.frames_received;
+  traffic_.bytes_received += bytes;
+  return numbered && machine_.OnNumbered(bytes);
+}
+
+void ClientCore::CountReceived(size_t bytes, bool numbered) {
+  {
+    const MutexLock lock(mutex_);
+    if (!NoteReceived(bytes, numbered) && numbered) return;
+  }
+  SendWhatIsDue();
+}
+
+void ClientCore::SendWhatIsDue() {
   Work work;
   {
     MutexLock lock(mutex_);

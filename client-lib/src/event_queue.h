@@ -97,6 +97,11 @@ class EventQueue {
 
   bool empty() const { return events_.size() == replaced_; }
   size_t messages() const { return messages_; }
+  // It is empty, and would neither drop nor conflate any of these messages.
+  bool WouldKeep(size_t messages, size_t bytes) const {
+    return events_.empty() && policy_ != OverflowPolicy::kConflate && messages <= messages_max_ &&
+           bytes + messages * kOverheadBytes <= bytes_max_;
+  }
   bool HalfFree() const {
     return messages_ + attached_ <= messages_max_ / 2 && bytes_ <= bytes_max_ / 2;
   }

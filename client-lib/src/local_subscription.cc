@@ -72,8 +72,21 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
       keys_(keys ? std::optional<KeySet>({keys->begin(), keys->end()}) : std::nullopt),
       awaits_caught_up_(on_caught_up_ != nullptr) {}
 
+bool LocalSubscription::CutThrough(const std::shared_ptr<const DeliverBatch>& batch,
+                                   const std::vector<TopicRun>& runs) {
+  if (replay_ || runs.size() != 1 || !runner_->StartsAtOnce()) return false;
+  {
+    const MutexLock lock(mutex_);
+    if (stage_ != Stage::kConfirmed || !strands_.CutThrough(batch, runs.front())) return false;
+  }
+  counts_->delivered.fetch_add(runs.front().end - runs.front().begin, std::memory_order_relaxed);
+  runner_->Post([this] { DrainDirect(); }, shared_from_this());
+  return true;
+}
+
 void LocalSubscription::PushMessages(const std::shared_ptr<const DeliverBatch>& batch,
                                      const std::vector<TopicRun>& runs) {
+  if (CutThrough(batch, runs)) return;
   EventQueue::Pushed pushed;
   StrandSet::Posts& posts = posts_;
   posts.clear();
@@ -565,6 +578,18 @@ void LocalSubscription::PostDrains(const StrandSet::Posts& posts) {
   }
 }
 
+void LocalSubscription::DrainDirect() {
+  const CallbackRunner::Handling handling(*runner_, this);
+  MutexLock lock(mutex_);
+  QueuedEvent event = strands_.BeginDirect();
+  lock.unlock();
+  const Turn turn{.handling = handling};
+  std::vector<QueuedEvent> unfinished;
+  if (event.count != 0) HandleMessages(event, turn, &unfinished);
+  std::vector<QueuedEvent> none;
+  EndDrain(0, turn, none, std::move(unfinished));
+}
+
 void LocalSubscription::Drain(size_t strand) {
   const CallbackRunner::Handling handling(*runner_, this);
   std::vector<QueuedEvent> events;
@@ -576,8 +601,13 @@ void LocalSubscription::Drain(size_t strand) {
   }
   const Turn turn{.handling = handling};
   std::vector<QueuedEvent> unfinished = HandleForOneSlice(events, turn);
-  const bool was_slow = turn.slice.over();
   if (!replay_) events.clear();
+  EndDrain(strand, turn, events, std::move(unfinished));
+}
+
+void LocalSubscription::EndDrain(size_t strand, const Turn& turn, std::vector<QueuedEvent>& handled,
+                                 std::vector<QueuedEvent> unfinished) {
+  const bool was_slow = turn.slice.over();
   StrandSet::Posts posts;
   bool room = false;
   bool ended = false;
@@ -592,7 +622,7 @@ void LocalSubscription::Drain(size_t strand) {
       for (const QueuedEvent& event : std::exchange(unfinished, {})) Decline(event);
       lock.lock();
     }
-    for (const QueuedEvent& event : events) NoteHandled(event);
+    for (const QueuedEvent& event : handled) NoteHandled(event);
     strands_.End(strand, &posts, was_slow, std::move(unfinished));
     CountQueued();
     if (stage_ == Stage::kFinishing && strands_.idle()) stage_ = Stage::kEnded;
@@ -600,9 +630,11 @@ void LocalSubscription::Drain(size_t strand) {
     room = flow_ == Flow::kPaused && stage_ == Stage::kConfirmed && strands_.HalfFree();
     if (room) flow_ = Flow::kFlowing;
     if (ended || replay_) changed_.notify_all();
-    if (events.empty() && events.capacity() <= kSpareEventsMax) events.swap(spare_events_);
+    if (handled.empty() && spare_events_.capacity() == 0 && handled.capacity() <= kSpareEventsMax) {
+      handled.swap(spare_events_);
+    }
   }
-  events.clear();
+  handled.clear();
   PostDrains(posts);
   if (room) on_room_(shared_from_this());
   if (ended) DropHandlersIfEnded();

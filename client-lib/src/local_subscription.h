@@ -181,7 +181,14 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   };
 
   void PostDrains(const StrandSet::Posts& posts);
+  // Returns true if the messages go to the handler without the queue.
+  bool CutThrough(const std::shared_ptr<const DeliverBatch>& batch,
+                  const std::vector<TopicRun>& runs);
+  void DrainDirect();
   void Drain(size_t strand);
+  // `handled`: events of which a replay subscription notes its progress.
+  void EndDrain(size_t strand, const Turn& turn, std::vector<QueuedEvent>& handled,
+                std::vector<QueuedEvent> unfinished);
   void Handle(QueuedEvent& event);
   // Leaves in `events` those that were handled, and returns the others.
   std::vector<QueuedEvent> HandleForOneSlice(std::vector<QueuedEvent>& events, const Turn& turn);

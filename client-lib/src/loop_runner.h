@@ -29,6 +29,7 @@ class LoopRunner final : public CallbackRunner, public LoopThreads::Job {
   static void BeforeWait();
 
   void Hurry() override;
+  bool StartsAtOnce() const override { return is_idle(); }
 
  private:
   // Who runs the tasks that are there.

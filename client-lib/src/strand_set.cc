@@ -52,6 +52,31 @@ void StrandSet::PushMessages(const std::shared_ptr<const DeliverBatch>& batch, T
   PostIfDue(strand, posts);
 }
 
+bool StrandSet::CutThrough(const std::shared_ptr<const DeliverBatch>& batch, TopicRun run) {
+  Strand& strand = strands_.front();
+  const uint32_t count = run.end - run.begin;
+  const bool is_idle = strands_.size() == 1 && !strand.posted && strand.unfinished.empty();
+  if (!is_idle || count > kBatchMax || !strand.queue.WouldKeep(count, batch->frame.bytes.size())) {
+    return false;
+  }
+  strand.posted = true;
+  direct_ = RecordOf(batch, run.begin);
+  direct_count_ = count;
+  return true;
+}
+
+QueuedEvent StrandSet::TakeDirect() {
+  QueuedEvent event;
+  event.count = std::exchange(direct_count_, 0);
+  event.record = std::move(direct_);
+  return event;
+}
+
+QueuedEvent StrandSet::BeginDirect() {
+  ++running_;
+  return TakeDirect();
+}
+
 bool StrandSet::PushReplay(const std::shared_ptr<const DeliverBatch>& batch, uint32_t index,
                            Posts* posts) {
   const size_t strand = StrandOf(batch->records[index].view.topic);
@@ -154,6 +179,8 @@ void StrandSet::End(size_t strand, Posts* posts, bool was_slow,
 }
 
 void StrandSet::Clear(std::vector<QueuedEvent>* left) {
+  QueuedEvent direct = TakeDirect();
+  if (left != nullptr && direct.count != 0) left->push_back(std::move(direct));
   for (Strand& strand : strands_) {
     if (left != nullptr) std::ranges::move(strand.unfinished, std::back_inserter(*left));
     strand.unfinished.clear();
@@ -167,7 +194,7 @@ void StrandSet::Clear(std::vector<QueuedEvent>* left) {
 }
 
 bool StrandSet::idle() const {
-  return running_ == 0 && barriers_.empty() && std::ranges::all_of(strands_, [](const Strand& strand) {
+  return running_ == 0 && direct_count_ == 0 && barriers_.empty() && std::ranges::all_of(strands_, [](const Strand& strand) {
            return strand.queue.empty() && strand.unfinished.empty();
          });
 }
@@ -178,7 +205,7 @@ bool StrandSet::HalfFree() const {
 }
 
 size_t StrandSet::messages() const {
-  size_t messages = 0;
+  size_t messages = direct_count_;
   for (const Strand& strand : strands_) {
     messages += strand.queue.messages();
     for (const QueuedEvent& event : strand.unfinished) {

@@ -35,6 +35,9 @@ class StrandSet {
   // Adds to *pushed; ends before the message that is refused.
   void PushMessages(const std::shared_ptr<const DeliverBatch>& batch, TopicRun run,
                     EventQueue::Pushed* pushed, Posts* posts);
+  // Takes a few messages past the queue, if there is one strand and it is idle. The caller then
+  // posts a drain for strand 0, which begins with BeginDirect.
+  bool CutThrough(const std::shared_ptr<const DeliverBatch>& batch, TopicRun run);
   // False: there is no room, and it was not taken.
   bool PushReplay(const std::shared_ptr<const DeliverBatch>& batch, uint32_t index, Posts* posts);
   bool PushAttached(TopicAttached attached, Posts* posts);
@@ -44,6 +47,8 @@ class StrandSet {
 
   // A posted drain begins; *out is what it has to handle.
   void Begin(size_t strand, std::vector<QueuedEvent>* out);
+  // Like Begin, after CutThrough. The count is 0 if the strand was cleared since.
+  QueuedEvent BeginDirect();
   // It has handled that, except `unfinished`, with which the next drain begins.
   void End(size_t strand, Posts* posts, bool was_slow = false,
            std::vector<QueuedEvent> unfinished = {});
@@ -77,6 +82,7 @@ class StrandSet {
   };
 
   size_t StrandOf(std::string_view topic) const;
+  QueuedEvent TakeDirect();
   void PostIfDue(size_t strand, Posts* posts);
   void PushToAll(QueuedEvent event, Posts* posts);
 
@@ -87,6 +93,9 @@ class StrandSet {
   // The last strand to arrive, while it handles what they all wait for.
   std::optional<size_t> releasing_;
   size_t running_ = 0;
+  // The messages of CutThrough, until their drain begins.
+  std::shared_ptr<const Record> direct_;
+  uint32_t direct_count_ = 0;
 };
 
 }  // namespace belfry::client

@@ -28,7 +28,12 @@ class Drains {
       const size_t strand = posts[at];
       posts.erase(posts.begin() + static_cast<std::ptrdiff_t>(at));
       EXPECT_FALSE(begun_.contains(strand)) << "two drains of a strand";
-      strands_.Begin(strand, &begun_[strand]);
+      std::vector<QueuedEvent>& events = begun_[strand];
+      if (!std::exchange(is_direct, false)) {
+        strands_.Begin(strand, &events);
+      } else if (QueuedEvent direct = strands_.BeginDirect(); direct.count != 0) {
+        events.push_back(std::move(direct));
+      }
     } else {
       auto ended = begun_.begin();
       std::advance(ended, random_() % begun_.size());
@@ -52,6 +57,8 @@ class Drains {
   }
 
   StrandSet::Posts posts;
+  // The drain that is posted follows a CutThrough.
+  bool is_direct = false;
   EventQueue::Pushed pushed;
   Lines lines;
 
@@ -99,6 +106,53 @@ TEST(StrandSet, TopicsGoOnBesideEachOtherAndEachInItsOrder) {
       ASSERT_EQ(got, lines) << "seed " << seed << ", " << topic;
     }
   }
+}
+
+TEST(StrandSet, CutThroughKeepsTheOrderWhetherItIsOnOffOrRandom) {
+  for (uint32_t seed = 1; seed <= 300; ++seed) {
+    const uint32_t percent = 50 * (seed % 3);
+    StrandSet strands(OverflowPolicy::kDropOldest, 1, 4'000, kPlenty);
+    Drains drains(strands, seed);
+    std::mt19937 random(seed);
+    Lines want;
+    size_t cuts = 0;
+    for (int i = 0; i < 300; ++i) {
+      const uint32_t choice = random() % 20;
+      if (choice == 0 && !want.empty() && want.back().starts_with("m:")) {
+        strands.PushGap(Gap{GapCause::kReconnect, {}, i}, &drains.posts);
+        want.push_back("g1:" + std::to_string(i));
+      } else if (choice < 6) {
+        const auto batch = BatchOf({"t/" + std::to_string(i)});
+        want.push_back("m:t/" + std::to_string(i));
+        if (random() % 100 < percent && strands.CutThrough(batch, {0, 1})) {
+          ++cuts;
+          drains.is_direct = true;
+          drains.posts.push_back(0);
+        } else {
+          strands.PushMessages(batch, {0, 1}, &drains.pushed, &drains.posts);
+        }
+      } else {
+        drains.Step();
+      }
+    }
+    drains.RunAll();
+    ASSERT_EQ(drains.lines, want) << "seed " << seed;
+    EXPECT_EQ(cuts != 0, percent != 0);
+    EXPECT_TRUE(strands.idle());
+  }
+}
+
+TEST(StrandSet, CutThroughTakesOnlyWhatTheQueueWouldKeep) {
+  const auto batch = BatchOf({"t/a", "t/a", "t/a"});
+  EXPECT_FALSE(StrandSet(OverflowPolicy::kDropOldest, 1, 2, kPlenty).CutThrough(batch, {0, 3}));
+  EXPECT_FALSE(StrandSet(OverflowPolicy::kConflate, 1, 9, kPlenty).CutThrough(batch, {0, 3}));
+  StrandSet strands(OverflowPolicy::kDropOldest, 1, 3, kPlenty);
+  ASSERT_TRUE(strands.CutThrough(batch, {0, 3}));
+  EXPECT_EQ(strands.messages(), 3u);
+  std::vector<QueuedEvent> left;
+  strands.Clear(&left);
+  EXPECT_EQ(left.at(0).count, 3u);
+  EXPECT_EQ(strands.BeginDirect().count, 0u);
 }
 
 TEST(StrandSet, AGapWithTopicsGoesWithItsTopics) {
