@@ -221,7 +221,7 @@ Error ClientCore::AwaitRoom(MutexLock& lock, size_t cost, Instant deadline, bool
 }
 
 void ClientCore::Publish(std::string_view topic, std::string_view payload,
-                         const PublishOptions& options, Completion done) {
+                         const PublishOptions& options, Completion&& done) {
   const bool is_unheard = std::holds_alternative<std::monostate>(done);
   const Error refused = Publish(CheckTopic(topic), topic, payload, options, std::move(done));
   if (refused.ok() || !is_unheard) return;
@@ -235,7 +235,7 @@ void ClientCore::Publish(std::string_view topic, std::string_view payload,
 }
 
 Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view payload,
-                          const PublishOptions& options, Completion done) {
+                          const PublishOptions& options, Completion&& done) {
   Error error = std::move(wrong);
   const Instant now = clock_->Now();
   const Instant deadline = DeadlineAfter(now, options.timeout);
@@ -256,6 +256,11 @@ Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view 
     PublishQueue& queue = machine_.publishes();
     if (error.ok()) {
       queue.Add(topic, payload, options, deadline, std::move(done));
+      // In a burst, the end of the write in flight takes the next frame.
+      if (machine_.writing() && queue.next_deadline() >= armed_until_) {
+        busy_at_ = now;
+        return error;
+      }
     } else {
       refused = queue.Refuse(std::move(done), error);
     }
@@ -401,6 +406,23 @@ ClientStats ClientCore::stats() const {
   return stats;
 }
 
+void ClientCore::QueueCallbacks(std::vector<SettledPublish>& settled) {
+  const auto calls_back = [](const SettledPublish& one) {
+    return std::holds_alternative<PublishCallback>(one.done);
+  };
+  if (std::ranges::all_of(settled, calls_back)) {
+    callbacks_.push_back(std::exchange(settled, {}));
+    return;
+  }
+  std::vector<SettledPublish> batch;
+  std::erase_if(settled, [&](SettledPublish& one) {
+    if (!calls_back(one)) return false;
+    batch.push_back(std::move(one));
+    return true;
+  });
+  if (!batch.empty()) callbacks_.push_back(std::move(batch));
+}
+
 void ClientCore::Collect(Work* work) {
   SessionEffects& effects = work->effects;
   if (transport_ != nullptr && !machine_.writing()) {
@@ -413,11 +435,7 @@ void ClientCore::Collect(Work* work) {
   // Only who needs it touches its count, which other threads change, too.
   if (work->frame || effects.cancel) work->transport = transport_;
 
-  std::erase_if(effects.settled, [this](SettledPublish& settled) BELFRY_REQUIRES(mutex_) {
-    if (!std::holds_alternative<PublishCallback>(settled.done)) return false;
-    callbacks_.push_back(std::move(settled));
-    return true;
-  });
+  if (!effects.settled.empty()) QueueCallbacks(effects.settled);
   if (!callbacks_.empty() && !calling_back_) work->call_back = calling_back_ = true;
 
   for (StateChange& change : effects.changes) {
@@ -525,33 +543,30 @@ void ClientCore::Observe(const Observation& observation) {
 }
 
 void ClientCore::RunCallbacks() {
-  std::vector<SettledPublish> batch;
-  {
-    MutexLock lock(mutex_);
-    const size_t count = std::min(kCallbackBatch, callbacks_.size());
-    batch.reserve(count);
-    const auto end = callbacks_.begin() + static_cast<std::ptrdiff_t>(count);
-    std::move(callbacks_.begin(), end, std::back_inserter(batch));
-    callbacks_.erase(callbacks_.begin(), end);
-  }
   size_t bytes = 0;
   Work work;
   const TimeSlice slice;
-  auto next = batch.begin();
-  while (next != batch.end() && (next == batch.begin() || !slice.over())) {
-    SettledPublish& settled = *next++;
+  for (size_t called = 0; called < kCallbackBatch && (called == 0 || !slice.over()); ++called) {
+    if (next_callback_ == calling_.size()) {
+      calling_ = std::vector<SettledPublish>();
+      next_callback_ = 0;
+      const MutexLock lock(mutex_);
+      if (callbacks_.empty()) break;
+      calling_ = std::move(callbacks_.front());
+      callbacks_.pop_front();
+    }
+    SettledPublish& settled = calling_[next_callback_++];
     CallGuarded([&] { settled.Tell(); }, [&](std::string_view what) { OnThrew(what); });
     bytes += settled.callback_bytes;
-    // What the callback holds ends here, not under the lock below.
+    // What the callback holds ends here, not under a lock.
     settled.done = Completion();
   }
   bool again = false;
   {
     MutexLock lock(mutex_);
-    callbacks_.insert(callbacks_.begin(), std::move_iterator(next), std::move_iterator(batch.end()));
     machine_.publishes().ReleaseCallbackBytes(bytes);
     if (waiters_ > 0) changed_.notify_all();
-    again = calling_back_ = !callbacks_.empty();
+    again = calling_back_ = !calling_.empty() || !callbacks_.empty();
     // There may be room now.
     if (room_wanted_ > 0) Collect(&work);
   }

@@ -79,7 +79,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // The subscription of a Mirror.
   Subscription Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table, const MirrorOptions& given = {});
   void Publish(std::string_view topic, std::string_view payload, const PublishOptions& options,
-               Completion done);
+               Completion&& done);
   PublishOutcome PublishAndWait(std::string_view topic, std::string_view payload,
                                 const PublishOptions& options);
 
@@ -193,7 +193,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
                          std::optional<std::vector<std::string>> keys = {},
                          LocalSubscription::Calls calls = {});
   Error Publish(Error wrong, std::string_view topic, std::string_view payload,
-                const PublishOptions& options, Completion done);
+                const PublishOptions& options, Completion&& done);
 
   // A replay subscription whose queue is full, and one that has room again.
   void GiveUpLane(const std::shared_ptr<LocalSubscription>& local);
@@ -236,6 +236,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void Connect(const Endpoint& endpoint);
   void Dial(const Endpoint& endpoint, LoginAnswer login);
   void RenewLogin();
+  // Moves the outcomes that have callbacks to `callbacks_`.
+  void QueueCallbacks(std::vector<SettledPublish>& settled) BELFRY_REQUIRES(mutex_);
   void Collect(Work* work) BELFRY_REQUIRES(mutex_);
   // For a refusal that may be repeated with each attempt.
   void NoteRepeatable(std::string_view subject, const Error& why) BELFRY_REQUIRES(mutex_);
@@ -269,6 +271,9 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   std::atomic<bool> refuses_subscriptions_{false};
   // Of the connection's reader; kept for its memory.
   v1::PublishResults published_;
+  // Of the one task that runs outcome callbacks: its batch, and its place there.
+  std::vector<SettledPublish> calling_;
+  size_t next_callback_ = 0;
   Serving serving_{*this};
   // Null before Start.
   std::shared_ptr<StepTimer> timer_;
@@ -291,7 +296,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   size_t room_wanted_ BELFRY_GUARDED_BY(mutex_) = 0;
   // What waits for the observers, and for outcome callbacks; and whether a task for it is posted.
   std::deque<Observation> observations_ BELFRY_GUARDED_BY(mutex_);
-  std::deque<SettledPublish> callbacks_ BELFRY_GUARDED_BY(mutex_);
+  std::deque<std::vector<SettledPublish>> callbacks_ BELFRY_GUARDED_BY(mutex_);
   NoticeLimiter notice_limiter_ BELFRY_GUARDED_BY(mutex_);
   bool observing_ BELFRY_GUARDED_BY(mutex_) = false;
   bool calling_back_ BELFRY_GUARDED_BY(mutex_) = false;

@@ -101,7 +101,7 @@ size_t PublishQueue::CostOf(std::string_view topic, std::string_view payload,
 }
 
 void PublishQueue::Add(std::string_view topic, std::string_view payload,
-                       const PublishOptions& options, Instant deadline, Completion done) {
+                       const PublishOptions& options, Instant deadline, Completion&& done) {
   const size_t publish_size = PublishSize(topic, payload, options);
   const size_t field_size = BytesFieldSize(kPublishesField, publish_size);
   const auto fill = [&](Pending& pending, std::string& buffer) {
@@ -148,7 +148,7 @@ SettledPublish PublishQueue::Refuse(Completion done, Error error) {
   AddOutcome outcome;
   outcome.kind = PublishOutcome::Kind::kFailed;
   outcome.error = std::move(error);
-  return SettledPublish{std::move(done), std::move(outcome), 0};
+  return {std::move(done), std::move(outcome)};
 }
 
 std::optional<OutFrame> PublishQueue::TakeFrame(size_t frame_bytes_max,
@@ -314,6 +314,11 @@ void PublishQueue::OnResults(const v1::PublishResults& results,
   // A broker's numbers are not trusted: it may tell of those that are in flight, and of each once.
   uint64_t left =
       in_flight_.empty() ? 0 : in_flight_.back().end_sequence() - in_flight_.front().first_sequence;
+  if (left != 0 && results.ok_through() >= in_flight_.front().first_sequence) {
+    const Batch& first = in_flight_.front();
+    const uint64_t through = std::min(results.ok_through() - first.first_sequence + 1, left);
+    settled->reserve(settled->size() + through - std::min<uint64_t>(through, first.settled_prefix));
+  }
   for (const v1::PublishOutcome& outcome : results.outcomes()) {
     if (left == 0) break;
     left -= SettleRun(outcome, left, settled);
@@ -503,7 +508,7 @@ bool PublishQueue::PipelineSettledThrough(uint64_t id) const {
   return true;
 }
 
-void PublishQueue::Settle(Pending& pending, AddOutcome outcome,
+void PublishQueue::Settle(Pending& pending, AddOutcome&& outcome,
                           std::vector<SettledPublish>* settled) {
   switch (outcome.kind) {
     case PublishOutcome::Kind::kOk:
@@ -524,10 +529,10 @@ void PublishQueue::Settle(Pending& pending, AddOutcome outcome,
   const bool calls_back = std::holds_alternative<PublishCallback>(pending.done);
   if (!calls_back) bytes_ -= cost;
   if (std::holds_alternative<std::monostate>(pending.done)) return;
-  SettledPublish one{std::exchange(pending.done, Completion()), std::move(outcome),
-                     calls_back ? cost : 0};
-  std::holds_alternative<AwaitedOutcome*>(one.done) ? one.Tell()
-                                                    : settled->push_back(std::move(one));
+  if (std::holds_alternative<AwaitedOutcome*>(pending.done)) {
+    return SettledPublish(std::exchange(pending.done, {}), std::move(outcome)).Tell();
+  }
+  settled->emplace_back(std::move(pending.done), std::move(outcome), calls_back ? cost : 0);
 }
 
 void PublishQueue::SettleOk(Pending& pending, std::vector<SettledPublish>* settled) {

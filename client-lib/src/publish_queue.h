@@ -61,6 +61,9 @@ using Completion = std::variant<std::monostate, std::promise<PublishOutcome>, Pu
                                 std::promise<AddOutcome>, InPlaceCallback, AwaitedOutcome*>;
 
 struct SettledPublish {
+  SettledPublish(Completion&& to, AddOutcome&& result, size_t bytes = 0)
+      : done(std::move(to)), outcome(std::move(result)), callback_bytes(bytes) {}
+
   // Once.
   void Tell();
 
@@ -100,7 +103,7 @@ class PublishQueue {
   bool HasRoom(size_t cost) const { return bytes_ == 0 || bytes_ + cost <= bytes_max_; }
   bool HalfFree() const { return bytes_ <= bytes_max_ / 2; }
   void Add(std::string_view topic, std::string_view payload, const PublishOptions& options,
-           Instant deadline, Completion done);
+           Instant deadline, Completion&& done);
   // Counts a publish that failed before it was added.
   SettledPublish Refuse(Completion done, Error error);
 
@@ -198,7 +201,7 @@ class PublishQueue {
   // As SettledThrough, but without the held publishes.
   bool PipelineSettledThrough(uint64_t id) const;
 
-  void Settle(Pending& pending, AddOutcome outcome, std::vector<SettledPublish>* settled);
+  void Settle(Pending& pending, AddOutcome&& outcome, std::vector<SettledPublish>* settled);
   // What the broker has told of a run of sequences, as far as they are in flight and `most` are
   // enough. Returns how many those are.
   uint64_t SettleRun(const v1::PublishOutcome& outcome, uint64_t most,
