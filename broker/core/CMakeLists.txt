@@ -8,7 +8,7 @@ belfry_library(belfry_core
           routing/router.cc routing/subscription.cc
           replay/message_log.cc replay/record_batch.cc replay/replay_beginning.cc replay/replay_lane.cc
           replay/replay_lane_checkpoints.cc replay/replay_lane_cursors.cc replay/replay_lane_losses.cc
-          replay/last_messages.cc replay/late_records.cc replay/read_gate.cc replay/replay_lanes.cc
+          replay/far_reader.cc replay/last_messages.cc replay/late_records.cc replay/read_gate.cc replay/replay_lanes.cc
           publishing/append_waiter.cc publishing/catalog_cache.cc publishing/identity_headers.cc publishing/ingress.cc
           publishing/publish.cc publishing/topic_ledger.cc
           session/leftovers.cc session/live_lane.cc session/memory_shedding.cc session/sent_frames.cc session/session.cc

@@ -187,15 +187,21 @@ void History::ReadOn() {
   }
   const bool selects = reads_values() || !request_.keys.empty();
   const Offset to = !selects && end_ - next_ > messages_left_ ? next_ + messages_left_ : end_;
-  const uint64_t read_bytes = topic_->log().far() ? kFarReadBytes : kHistoryReadBytes;
-  gate.Read({.topic = topic_,
-             .from = next_,
-             .to = to,
-             .bytes_max = selects ? read_bytes : std::min(read_bytes, bytes_left_),
-             .skip_damaged = request_.start.skip_damaged,
-             .values = reads_values(),
-             .keys = reads_values() ? request_.keys : std::vector<std::string>()},
-            AtHome([](History& history, const ReadAnswer& answer) { history.OnRead(answer); }));
+  const bool is_far = topic_->log().far();
+  const uint64_t read_bytes = is_far ? kFarReadBytes : kHistoryReadBytes;
+  ReadRequest request{.topic = topic_,
+                      .from = next_,
+                      .to = to,
+                      .bytes_max = selects ? read_bytes : std::min(read_bytes, bytes_left_),
+                      .skip_damaged = request_.start.skip_damaged,
+                      .values = reads_values(),
+                      .keys = reads_values() ? request_.keys : std::vector<std::string>()};
+  auto done = AtHome([](History& history, const ReadAnswer& answer) { history.OnRead(answer); });
+  if (!is_far || request.values || request.bytes_max < read_bytes) {
+    return gate.Read(std::move(request), std::move(done));
+  }
+  if (far_reader_ == nullptr) far_reader_ = std::make_unique<FarReader>(gate);
+  far_reader_->Read(request, std::move(done));
 }
 
 void History::OnRead(const ReadAnswer& answer) {

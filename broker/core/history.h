@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Reads what the log of one topic has, up to its head as it was at the beginning, or to the limits
-// of the request. One read of the log is under way at a time, and the next one begins when the
-// reader has taken what there is.
+// of the request. The next chunk is asked for when the reader has taken what there is; only a log
+// in another region is read in advance.
 //
 //     where it begins (Locate for a time) ─▶ Read ─▶ OnChunk ─▶ Read ─▶ … ─▶ OnEnd
 //
@@ -20,6 +20,7 @@
 
 #include "broker/core/broker.h"
 #include "broker/core/message/gap.h"
+#include "broker/core/replay/far_reader.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/core/replay/replay_beginning.h"
 #include "broker/core/replay/replay_start.h"
@@ -129,6 +130,7 @@ class History {
   // The request's keys, for a search in the log. Values are selected by the log.
   TopicSet selected_;
   Ref<const ReplayTopic> topic_;
+  std::unique_ptr<FarReader> far_reader_;
   Offset next_ = 0;
   // Everything before it was delivered, reported as removed, or not requested.
   Offset told_ = 0;

@@ -123,6 +123,15 @@ class PrefixCatalog final : public core::ReplayCatalog {
   mutable size_t found_ = 0;
 };
 
+// A log that can pretend to be in another region.
+class DistantLog final : public store::MemoryLog {
+ public:
+  using MemoryLog::MemoryLog;
+  bool far() const override { return is_far; }
+
+  bool is_far = false;
+};
+
 class ReplayNode {
  public:
   explicit ReplayNode(HandDrivenNode::Options options = {})
@@ -175,7 +184,7 @@ class ReplayNode {
 
   HandDrivenNode& node() { return node_; }
   core::Broker& broker(size_t index = 0) { return node_.broker(index); }
-  store::MemoryLog& log() { return log_; }
+  DistantLog& log() { return log_; }
   PrefixCatalog& catalog() { return catalog_; }
 
   HandQueue commits;
@@ -186,7 +195,7 @@ class ReplayNode {
   uint64_t random_ = 100;
   HandDrivenNode node_;
   core::CommitDispatcher dispatcher_;
-  store::MemoryLog log_;
+  DistantLog log_;
   PrefixCatalog catalog_;
   std::vector<std::unique_ptr<BoundedInbox>> inlets_;
 };

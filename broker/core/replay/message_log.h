@@ -122,8 +122,7 @@ class CommitListener {
   }
 };
 
-// Of a read of a far log: 13 MB/s at a round trip of 150 ms, and within the 4 MiB that stock gRPC
-// clients take in one message.
+// Of a read of a far log: within the 4 MiB that stock gRPC clients take in one message.
 inline constexpr size_t kFarReadBytes = 2 << 20;
 
 struct ReadRequest {

@@ -41,6 +41,20 @@ void ReadGate::Read(ReadRequest request, std::function<void(ReadAnswer)> done) {
   });
 }
 
+void ReadGate::ReadToReactor(ReadRequest request, std::function<void(ReadAnswer)> done) {
+  Read(std::move(request), [control = context_.node.control, reactor = context_.self,
+                            done = std::move(done)](ReadAnswer answer) {
+    control(reactor, [done, answer = std::move(answer)](Broker& /*broker*/) mutable {
+      done(std::move(answer));
+    });
+  });
+}
+
+bool ReadGate::HasRoomAhead() const {
+  const auto with_next = static_cast<size_t>(reads_ahead_.use_count());
+  return is_open() && !is_throttled_ && with_next * kFarReadBytes <= context_.pools.read_ahead / 2;
+}
+
 void ReadGate::EndTurn() {
   is_waking_ = true;
   for (; !waiting_.empty() && HasRoom(); waiting_.pop_front()) waiting_.front()();

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <utility>
 
 #include "broker/core/node/broker_context.h"
@@ -26,6 +27,12 @@ class ReadGate {
   void Wait(std::function<void()> retry) { waiting_.push_back(std::move(retry)); }
   // Like ReadLog.
   void Read(ReadRequest request, std::function<void(ReadAnswer)> done);
+  // The same, but `done` runs on the reactor, in a later step.
+  void ReadToReactor(ReadRequest request, std::function<void(ReadAnswer)> done);
+
+  // For a read in advance, of at most kFarReadBytes. It has its room while the result lives.
+  bool HasRoomAhead() const;
+  std::shared_ptr<void> TakeRoomAhead() { return reads_ahead_; }
 
   // While connections hold too much of what was read, only a little is read in each second.
   void Throttle(bool is_throttled) { is_throttled_ = is_throttled; }
@@ -48,6 +55,8 @@ class ReadGate {
   bool is_throttled_ = false;
   bool is_waking_ = false;
   std::deque<std::function<void()>> waiting_;
+  // Each read in advance holds a copy.
+  const std::shared_ptr<void> reads_ahead_ = std::make_shared<char>();
 };
 
 }  // namespace belfry::core

@@ -383,6 +383,7 @@ std::optional<ReplayLane::Item> ReplayLane::TakeNext(std::vector<Parcel>* record
 // The cursors go back to the first message given up. What is left in the queue is news of topics,
 // and messages of logs that are gone, which could not be read again.
 void ReplayLane::ReturnToLog() {
+  far_reader_.reset();
   absl::flat_hash_set<Cursor*> returned;
   bool withdrew = false;
   const auto give_up = [&](const Position& at, std::string_view topic) {
@@ -493,23 +494,31 @@ void ReplayLane::Pump() {
     reading_ = topic;
     DropAside();
     if (Mutated(Mutant::kReadSkipsOne) && cursor->next + 1 < cursor->head_seen) ++cursor->next;
-    const Offset from = cursor->next;
-    lanes_.gate().Read(
-        {.topic = topic,
-         .from = from,
-         .to = cursor->reads_values() ? cursor->values_end : std::numeric_limits<Offset>::max(),
-         .bytes_max = ahead == ReadAhead::kLittle
-                          ? kLittleBytes
-                          : lanes_.ReadBytes(topic->log(), owner_.gives_way()),
-         .skip_damaged = start_.skip_damaged,
-         .values = cursor->reads_values(),
-         .keys = cursor->reads_values() ? KeysToLookUp() : std::vector<std::string>()},
-        lanes_.AtHome(
-            key_,
-            [topic, from, counted = topic->log().far() ? lanes_.CountFarRead() : nullptr](
-                ReplayLane& lane, const ReadAnswer& answer) { lane.OnRead(topic, from, answer); }));
-    return;
+    return Read(*cursor, ahead);
   }
+  far_reader_.reset();
+}
+
+void ReplayLane::Read(const Cursor& cursor, ReadAhead ahead) {
+  const Ref<const ReplayTopic>& topic = cursor.topic;
+  const bool is_far = topic->log().far();
+  ReadRequest request{
+      .topic = topic,
+      .from = cursor.next,
+      .to = cursor.reads_values() ? cursor.values_end : std::numeric_limits<Offset>::max(),
+      .bytes_max = ahead == ReadAhead::kLittle ? kLittleBytes
+                                               : lanes_.ReadBytes(topic->log(), owner_.gives_way()),
+      .skip_damaged = start_.skip_damaged,
+      .values = cursor.reads_values(),
+      .keys = cursor.reads_values() ? KeysToLookUp() : std::vector<std::string>()};
+  auto done = lanes_.AtHome(
+      key_, [topic, from = cursor.next, counted = is_far ? lanes_.CountFarRead() : nullptr](
+                ReplayLane& lane, const ReadAnswer& answer) { lane.OnRead(topic, from, answer); });
+  if (!is_far || request.values || ahead != ReadAhead::kFully) {
+    return lanes_.gate().Read(std::move(request), std::move(done));
+  }
+  if (far_reader_ == nullptr) far_reader_ = std::make_unique<FarReader>(lanes_.gate());
+  far_reader_->Read(request, std::move(done));
 }
 
 bool ReplayLane::Rest(Cursor& cursor) {

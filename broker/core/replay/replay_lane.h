@@ -53,6 +53,7 @@
 #include "broker/core/message/parcel.h"
 #include "broker/core/message/record.h"
 #include "broker/core/node/session_directory.h"
+#include "broker/core/replay/far_reader.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/core/replay/record_batch.h"
 #include "broker/core/replay/replay_beginning.h"
@@ -383,6 +384,7 @@ class ReplayLane final : public KeyedLane {
   void CountTaken(Queued fewer);
   void PushItem(Item item);
   void AwaitLog(Cursor& cursor);
+  void Read(const Cursor& cursor, ReadAhead ahead);
   // Live messages flow, and it can afford to rest: since the last time it has read twice what came
   // in. False: it reads on.
   bool Rest(Cursor& cursor);
@@ -457,6 +459,8 @@ class ReplayLane final : public KeyedLane {
   std::deque<Ref<const ReplayTopic>> behind_;
   // Of which a read is under way.
   Ref<const ReplayTopic> reading_;
+  // While the lane catches up with a log in another region.
+  std::unique_ptr<FarReader> far_reader_;
   // The lane wants more than that read asks for, so its answer is dropped. And how often that has
   // happened in a row.
   bool read_is_stale_ = false;
