@@ -3,24 +3,28 @@
 
 #include <fmt/format.h>
 
-#include <iterator>
+#include <string>
 
 #include "net/http/http1_parser.h"
 
 namespace belfry::http {
 namespace {
 
-void WriteHead(const Response& response, std::string_view length, bool keep_alive,
-               rpc::ByteChain& out) {
-  std::string head;
-  const auto end = std::back_inserter(head);
-  fmt::format_to(end, "HTTP/1.1 {} {}\r\n", response.status, ReasonOf(response.status));
-  if (!response.type.empty()) fmt::format_to(end, "content-type: {}\r\n", response.type);
-  for (const auto& [name, value] : response.headers) {
-    fmt::format_to(end, "{}: {}\r\n", name, value);
-  }
-  fmt::format_to(end, "{}{}\r\n", length, keep_alive ? "" : "connection: close\r\n");
-  out.Append(head);
+// `length_header` is empty or ends before its value.
+void WriteHead(const Response& response, std::string_view length_header, std::string_view length,
+               bool keep_alive, rpc::ByteChain& out) {
+  fmt::memory_buffer head;
+  const auto line = [&head](const auto&... parts) {
+    (head.append(std::string_view(parts)), ...);
+    head.append(std::string_view("\r\n"));
+  };
+  line("HTTP/1.1 ", std::to_string(response.status), " ", ReasonOf(response.status));
+  if (!response.type.empty()) line("content-type: ", response.type);
+  for (const auto& [name, value] : response.headers) line(name, ": ", value);
+  if (!length_header.empty()) line(length_header, length);
+  if (!keep_alive) line("connection: close");
+  line();
+  out.Append({head.data(), head.size()});
 }
 
 }  // namespace
@@ -31,14 +35,13 @@ Response Response::Refusal(int status, std::string_view why) {
 
 void Write(const Response& response, bool keep_alive, bool head, rpc::ByteChain& out) {
   const bool has_body = response.status != 204 && response.status != 101;
-  WriteHead(response,
-            has_body ? fmt::format("content-length: {}\r\n", response.body.size()) : std::string(),
+  WriteHead(response, has_body ? "content-length: " : "", std::to_string(response.body.size()),
             keep_alive, out);
   if (!head && has_body) out.Append(response.body);
 }
 
 void BeginStream(const Response& response, bool keep_alive, bool chunked, rpc::ByteChain& out) {
-  WriteHead(response, chunked ? "transfer-encoding: chunked\r\n" : "", keep_alive && chunked, out);
+  WriteHead(response, chunked ? "transfer-encoding: " : "", "chunked", keep_alive && chunked, out);
 }
 
 namespace {

@@ -66,37 +66,41 @@ class JsonPublishing final : public Publishing {
   JsonPublishing(Requester& requester, bool is_list) : Publishing(requester), is_list_(is_list) {}
 
  private:
-  Json ToJson(const core::PublishOutcome& outcome) const {
+  // The keys are in alphabetical order in both forms.
+  void Append(const core::PublishOutcome& outcome, std::string& json) const {
     if (!outcome.ok()) {
-      Json json = {{"error", ErrorCodeName(outcome.error)}, {"text", TextOf(outcome)}};
-      if (outcome.unknown) json["published"] = "unknown";
-      if (outcome.position.epoch != 0) json["id"] = IdOf(outcome.position);
-      return json;
+      Json error = {{"error", ErrorCodeName(outcome.error)}, {"text", TextOf(outcome)}};
+      if (outcome.unknown) error["published"] = "unknown";
+      if (outcome.position.epoch != 0) error["id"] = IdOf(outcome.position);
+      json += ToText(error);
+      return;
     }
-    Json json = {{"ack", kAcks[outcome.replicated ? 3
-                               : outcome.stored   ? 2
-                                                  : 1]},
-                 {"subscribers", outcome.subscribers},
-                 {"nodes", outcome.nodes}};
-    if (outcome.position.epoch != 0) json["id"] = IdOf(outcome.position);
-    if (outcome.sum) json["sum"] = *outcome.sum;
-    return json;
+    json.append(R"({"ack":")").append(kAcks[outcome.replicated ? 3 : outcome.stored ? 2 : 1]);
+    if (outcome.position.epoch != 0) json.append(R"(","id":")").append(IdOf(outcome.position));
+    json.append(R"(","nodes":)").append(std::to_string(outcome.nodes));
+    json.append(R"(,"subscribers":)").append(std::to_string(outcome.subscribers));
+    if (outcome.sum) json.append(R"(,"sum":)").append(std::to_string(*outcome.sum));
+    json += '}';
   }
   void Answer(std::span<const core::PublishOutcome> outcomes) override {
+    constexpr size_t kOutcomeBytes = 96;
     ErrorCode error = ErrorCode::kNone;
-    Json all = Json::array();
+    std::string body;
+    body.reserve(outcomes.size() * kOutcomeBytes);
     for (const core::PublishOutcome& outcome : outcomes) {
       if (error == ErrorCode::kNone) error = outcome.error;
-      all.push_back(ToJson(outcome));
+      if (!body.empty()) body += ',';
+      Append(outcome, body);
     }
     // With a failed condition comes the id of the value.
     const bool is_text = error != ErrorCode::kNone && error != ErrorCode::kConditionFailed;
     if (!is_list_ && is_text) {
       return requester().Answer(ResponseOf(error, TextOf(outcomes.front())));
     }
-    requester().Answer({.status = StatusOf(error),
-                        .type = "application/json",
-                        .body = ToText(is_list_ ? all : all.front()) + "\n"});
+    if (is_list_) body = '[' + body + ']';
+    body += '\n';
+    requester().Answer(
+        {.status = StatusOf(error), .type = "application/json", .body = std::move(body)});
   }
 
   const bool is_list_;
@@ -106,6 +110,15 @@ class JsonPublishing final : public Publishing {
 
 std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request,
                                   const Query& query) {
+  if (query.parameters().size() == 1 && query.Has("topic")) {
+    auto publishing = std::make_unique<JsonPublishing>(requester, /*is_list=*/false);
+    const bool is_answered = publishing->Take({.topic = query.parameters().front().second,
+                                               .payload = request.body,
+                                               .key = {},
+                                               .headers = {},
+                                               .ack = v1::ACK_LEVEL_ACCEPTED});
+    return is_answered ? nullptr : std::move(publishing);
+  }
   const size_t attributes_bytes_max = requester.broker().limits().attributes_bytes_max;
   // The core would say so too, but only after the key was copied into each message of a list.
   if (query.Find("key").value_or("").size() > attributes_bytes_max) {

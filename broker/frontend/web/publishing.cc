@@ -20,6 +20,15 @@ bool Publishing::Take(std::vector<v1::Publish> messages,
                 .headers = headers.view(),
                 .ack = static_cast<uint32_t>(message.ack())});
   }
+  return Send();
+}
+
+bool Publishing::Take(const wire::PublishView& message) {
+  batch_.Add(message);
+  return Send();
+}
+
+bool Publishing::Send() {
   const bool answered = !batch_.busy();
   batch_.Send([this](auto outcomes) { Answer(outcomes); });
   return answered;

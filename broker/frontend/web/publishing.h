@@ -23,6 +23,8 @@ class Publishing : public Exchange {
   // fields that all messages share; they may be large, so it runs on one message at a time.
   bool Take(std::vector<v1::Publish> messages,
             const std::function<void(v1::Publish&)>& complete = nullptr);
+  // The same for one message.
+  bool Take(const wire::PublishView& message);
 
  protected:
   explicit Publishing(Requester& requester) : requester_(requester), batch_(requester.caller()) {}
@@ -33,6 +35,8 @@ class Publishing : public Exchange {
   Requester& requester() { return requester_; }
 
  private:
+  bool Send();
+
   Requester& requester_;
   api::Batch batch_;
 };
