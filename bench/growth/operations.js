@@ -20,7 +20,7 @@ const MEMBERS_PER_SERVER = 100;
 // The field of SetTopicRequest.
 const WILDCARD = 3;
 // More than the changes of values that a store keeps in memory.
-const BEYOND_RECENT_MIB = 40;
+const BEYOND_RECENT_MIB = 264;
 
 const ignore = () => {};
 

@@ -190,9 +190,11 @@ void RocksLog::Begin() {
       options_.directory, options_.free_min, options_.ballast, log_,
       [&rocks] { return rocks.BytesInMemory(); }, &rocks.merges());
   times_ = std::make_unique<StorageTimes>(clock_, std::move(store_.times), store_.sequence);
+  const core::MemoryPools pools = core::MemoryPools::Of(options_.budget);
+  const size_t recent_pool = group_ == nullptr ? pools.recent_values : pools.replica_recent_values;
   recent_ = std::make_unique<RecentValues>(
       rocks,
-      std::min(options_.recent_values_bytes, core::MemoryPools::Of(options_.budget).recent_values) /
+      std::min(options_.recent_values_bytes, recent_pool) /
           (group_ == nullptr ? 1 : RocksStore::kStoresPerNode));
   for (const std::string& name : recent_->Load(topics_)) {
     DiskCounters::Add(counters_.damaged_reads);

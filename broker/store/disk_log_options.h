@@ -30,8 +30,9 @@ struct DiskLogOptions {
   // What may wait for the writer; more is refused (kStoreBusy).
   size_t queue_bytes = 64u << 20;
   size_t readers = 2;
-  // Of the journal of recent values (recent_values.h). A group's log has a sixteenth of it.
-  size_t recent_values_bytes = 32u << 20;
+  // Of the journal of recent values (recent_values.h). MemoryPools may allow less. A group's log
+  // has a sixteenth.
+  size_t recent_values_bytes = SIZE_MAX;
   // Charged with the chunks that readers hold; outlives the log. None: nobody counts.
   core::MemoryBudget* budget = nullptr;
   // Gives epochs: never 0, and none twice. None: the system's chance does.

@@ -17,7 +17,8 @@ MemoryPools::MemoryPools(size_t limit) {
   replica_memtable = share(96, 512 * kKiB, 32 * kMiB);
   replica_memtables = share(6, 8 * kMiB, 96 * kMiB);
   block_cache = share(32, kMiB, 32 * kMiB);
-  recent_values = share(32, kMiB, 32 * kMiB);
+  recent_values = share(32, kMiB, 256 * kMiB);
+  replica_recent_values = share(32, kMiB, 32 * kMiB);
   pending_appends = share(16, kMiB, limit + kMiB);
 
   read_ahead = share(16, kMiB, 64 * kMiB);

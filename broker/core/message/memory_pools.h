@@ -29,7 +29,10 @@ struct MemoryPools {
   size_t replica_memtables = 0;
   // Each for the node's own store, and again for sixteen shards together.
   size_t block_cache = 0;
+  // Recent key-value entries of the node's own store, and of sixteen shards together. A shard has
+  // few, because a new leader reads them before it serves.
   size_t recent_values = 0;
+  size_t replica_recent_values = 0;
   // Publishes that wait for their logs. Beyond it, the clients that have many are not read.
   size_t pending_appends = 0;
 
