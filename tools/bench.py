@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Compares Belfry with redis-server and nats-server, or with an older revision of Belfry. All servers run on this
-machine, on loopback, and get the same load from the same program in alternating rounds. Prints medians, their range,
-and the ratio to the best peer. bench/README.md explains the method."""
+"""Compares Belfry with nats-server and each version of Redis and Valkey on the PATH, or with an older revision of
+Belfry. All servers run on this machine, on loopback, and get the same load from the same program in alternating rounds.
+Prints medians, their range, and the ratio to the best peer. bench/README.md explains the method."""
 import json
 import os
 import platform
@@ -31,9 +31,9 @@ import bench_web
 import bench_websocket
 from bench_common import (add_seconds, bench_parser, check_programs, commit_to_compare, cpu_model, first_line, number,
                           raise_open_files, read_options, run_with_servers, server_version)
-from bench_scenarios import (ALL_LABELS, BEHIND_STEPS, CROWDS, GROUPS, METRICS, NEWER_REDIS, RATES, SCENARIOS, SHAPES,
-                             TUNED, USUAL)
-from bench_servers import newer_redis
+from bench_peers import protocol_of, with_redis_peers
+from bench_scenarios import (BEHIND_STEPS, CROWDS, GROUPS, LABELS, METRICS, RATES, SCENARIOS, SHAPES, TUNED,
+                             TUNED_LABEL, USUAL)
 from programs import answer_of
 
 ABOUT_COMPARE = """
@@ -106,12 +106,9 @@ class Bench:
         self.folder = folder
         self.with_peers = options.commit is None
         self.theirs = None if self.with_peers else options.commit[:12]
-        self.systems = ["belfry", "redis", "nats"] if self.with_peers else ["belfry", self.theirs]
-        self.systems = [each for each in self.systems if each != "nats" or not options.unix]
-        self.newer_redis = newer_redis() if self.with_peers else None
-        self.systems += [NEWER_REDIS] if self.newer_redis else []
-        self.systems += [TUNED] if self.with_peers else []
-        self.labels = {**ALL_LABELS, self.theirs: options.compare}
+        self.labels = ({**with_redis_peers(LABELS), TUNED: TUNED_LABEL} if self.with_peers
+                       else {"belfry": LABELS["belfry"], self.theirs: options.compare})
+        self.systems = [each for each in self.labels if each != "nats" or not options.unix]
         self.binaries = {"belfry": options.bin}
         # The folders of other client libraries than this tree's.
         self.libraries = {}
@@ -137,8 +134,7 @@ class Bench:
         elif system == "nats":
             server = servers.nats()
         else:
-            server = servers.redis(system, self.newer_redis if system == NEWER_REDIS else None,
-                                   ["--unixsocket", socket] if socket else [])
+            server = servers.redis(system, ["--unixsocket", socket] if socket else [])
         server.address = f"unix:{socket}" if socket else server.address
         return server
 
@@ -155,7 +151,8 @@ class Bench:
         found["clients"] = versions if self.with_peers else {"belfry": versions["belfry"]}
         found["servers"] = {
             system: {"version": server_version(self.server_of(system), self.binaries.get(self.server_of(system))),
-                     "pid": server.pid, "address": server.address, "settings": server.settings}
+                     "label": self.labels[system], "pid": server.pid, "address": server.address,
+                     "settings": server.settings}
             for system, server in self.servers.items()}
         return found
 
@@ -177,9 +174,7 @@ class Bench:
         return "belfry" if system == TUNED else system
 
     def protocol(self, system):
-        if system == NEWER_REDIS:
-            return "redis"
-        return self.server_of(system) if self.with_peers else "belfry"
+        return protocol_of(self.server_of(system)) if self.with_peers else "belfry"
 
     def generator(self, system):
         return [*bench_revision.with_library(self.libraries.get(system)), self.options.bin / "belfry_peer_bench",
@@ -238,7 +233,7 @@ class Bench:
         first = METRICS["p50_us" if scenario.rate else scenario.metrics[0]]
         value = first.value(result)
         flaws = bench_report.flaws_text(result)
-        self.say(f"{scenario.name} {turn}/{self.options.rounds} {self.labels[system]:<7} "
+        self.say(f"{scenario.name} {turn}/{self.options.rounds} {self.labels[system]:<10} "
                  f"{'nothing' if value is None else bench_report.short(value)} {first.about}"
                  f"{f'; FLAWED: {flaws}' if flaws else ''}")
 

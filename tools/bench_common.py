@@ -14,8 +14,8 @@ import sys
 import tempfile
 
 import bench_revision
-from bench_scenarios import NEWER_REDIS
-from bench_servers import Servers, find, newer_redis, redis_version
+from bench_peers import redis_peers
+from bench_servers import Servers, find
 from programs import Trouble, ignore_signals, interrupt_on_signals
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
@@ -117,13 +117,11 @@ def first_line(*words):
 
 
 def server_version(system, binaries):
-    """`binaries`: the folder of belfryd."""
-    if system == "redis":
-        return redis_version(find("redis-server"))
-    if system == NEWER_REDIS:
-        return redis_version(newer_redis())
+    """`binaries`: the folder of belfryd; None for a peer."""
     if system == "nats":
         return first_line(find("nats-server"), "--version").rpartition(" v")[2]
+    if system == "redis" or binaries is None:
+        return redis_peers()[system].version
     # "belfryd VERSION (COMMIT)"; older revisions print no commit.
     return first_line(binaries / "belfryd", "--version").partition(" ")[2].split(" ")[0]
 

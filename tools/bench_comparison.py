@@ -8,6 +8,7 @@ from typing import Any
 
 import bench_report
 from bench_common import check_programs, headline, run_with_servers
+from bench_peers import redis_peers, with_redis_peers
 from bench_scenarios import METRICS, Result, Scenario
 from bench_servers import Servers
 from programs import Trouble
@@ -22,11 +23,14 @@ class Comparison:
     packages: tuple[pathlib.Path, ...] = ()  # what `./dev bench` has installed or built with npm
     compared = "system"  # what the labels name
     each_peer = False  # the table has a ratio to each peer, instead of one to the best
+    each_redis = False  # all of redis_peers() take the place of "redis" in `labels`
 
     def __init__(self, options: Any, servers: Servers, folder: pathlib.Path) -> None:
         self.options = options
         self.servers = servers
         self.folder = folder
+        if self.each_redis:
+            self.labels = with_redis_peers(self.labels)
 
     def run(self, system: str, scenario: Scenario) -> Result:
         raise NotImplementedError
@@ -41,6 +45,10 @@ class Comparison:
     def out(self, found: dict[str, Any]) -> None:
         if self.options.json:
             print(json.dumps(found), flush=True)
+
+    def out_machine(self, title: str) -> None:
+        peers = {name: peer.described() for name, peer in redis_peers().items()} if self.each_redis else {}
+        self.out({"type": "machine", "command": title, **({"peers": peers} if peers else {})})
 
     def title(self, names: Collection[str]) -> str:
         """What was run, and where. `names`: all that could be measured."""
@@ -78,7 +86,7 @@ class Comparison:
 
     def go(self) -> None:
         title = f"{self.title(self.scenarios)}; {self.versions()}"
-        self.out({"type": "machine", "command": title})
+        self.out_machine(title)
         measured = []
         for name in self.options.names:
             measured.append((self.scenarios[name], self.measure(self.scenarios[name])))
@@ -102,7 +110,7 @@ class ComparisonAndMore(Comparison):
 
     def go(self) -> None:
         title = self.title([*self.scenarios, *self.alone]) + self.about
-        self.out({"type": "machine", "command": title})
+        self.out_machine(title)
         wanted = [self.scenarios[name] for name in self.options.names if name in self.scenarios]
         if wanted:
             self.found = self.start()

@@ -1,19 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes the output of `./dev bench --json` into benchmarks.md as tables and SVG plots, replacing those of the previous
-run. Then copies the headline figures from the tables of that page into README.md. Without FILE, only the README is
-updated: do that after you paste a new table of `./dev bench replay` into the page."""
+run. Then copies the headline figures from the tables of that page into README.md, each beside the best peer. Without
+FILE, only the README is updated: do that after you paste a new table of `./dev bench replay` into the page. Results of
+rounds shorter than 2 s are refused."""
 import argparse
+import itertools
 import json
 import pathlib
+import re
 import sys
 from typing import Any, NamedTuple
 
 import bench_replay_stores
 import bench_report
-from bench_plots import COLOURS, Line, Panel, svg
-from bench_replay_stores import STORES
-from bench_report import Results
-from bench_scenarios import ALL_LABELS, LABELS, METRICS, RATES, SCENARIOS, SIZES, TUNED, Scenario
+from bench_plots import COLOURS, MORE_COLOURS, Line, Panel, svg
+from bench_report import BEST_PEER, Results, peer_cell, ratio_cell
+from bench_scenarios import (LABELS, METRICS, RATES, ROUND_SECONDS, SCENARIOS, SIZES, TUNED, TUNED_LABEL, Metric,
+                             Scenario)
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PAGE = "benchmarks.md"
@@ -30,30 +33,38 @@ class Plot(NamedTuple):
 
 
 class Headline(NamedTuple):
-    """A line of the README's table, and where the page has its figures. `columns`: of Belfry, Redis and NATS, each
-    with what follows its figure."""
+    """A line of the README's table, and where the page has its figures. `ours`: Belfry's column. `peers`: a regular
+    expression for the other columns, whose group is the name of the peer. `pasted`: outside the generated tables."""
     about: str
     scenario: str
-    metric: str
-    columns: dict[str, str]
+    metric: Metric
+    unit: str = ""
+    ours: str = LABELS["belfry"]
+    peers: str = r"((?:Redis|Valkey|NATS).*)"
+    pasted: bool = False
 
 
 HEADLINES = (
-    Headline("Fan-out to 100 subscribers, deliveries/s", "fanout-100", METRICS["deliveries_per_s"].about,
-             dict.fromkeys(LABELS.values(), "")),
-    Headline("Median latency, 10,000 messages/s to 10 subscribers", "latency", METRICS["p50_us"].about,
-             dict.fromkeys(LABELS.values(), " µs")),
-    Headline("Publishes synced to disk, messages/s", "store", bench_replay_stores.METRICS["publishes_per_s"].about,
-             {STORES["belfry-sync"].label: "", STORES["redis-always"].label: "",
-              STORES["jetstream"].label: " (JetStream, not synced)"}),
+    Headline("Fan-out to 100 subscribers, deliveries/s", "fanout-100", METRICS["deliveries_per_s"]),
+    Headline("Median latency, 10,000 messages/s to 10 subscribers", "latency", METRICS["p50_us"], " µs"),
+    Headline("Publishes synced to disk, messages/s", "store", bench_replay_stores.METRICS["publishes_per_s"],
+             ours="Belfry sync", peers=r"(.+) always", pasted=True),
 )
 # A ratio within this factor of 1 is noise.
 BEHIND = 1.05
-NEWER_REDIS_COLOUR = "#7048e8"
+UNITS = {"": 1, "k": 1e3, "M": 1e6}
 
 
 class Wrong(Exception):
     """As a text for the terminal."""
+
+
+def check_rounds(command: str, path: pathlib.Path) -> None:
+    """`command`: what measured the results in `path`."""
+    seconds = re.search(r"--seconds ([\d.]+)", command)
+    if seconds and float(seconds[1]) < ROUND_SECONDS:
+        raise Wrong(f"{path} has rounds of {seconds[1]} s, and the docs need at least {ROUND_SECONDS} s; run: "
+                    f"./dev bench all --seconds {ROUND_SECONDS} --json >bench.json && ./dev bench docs bench.json")
 
 
 def read(path: pathlib.Path) -> tuple[dict[str, Any], dict[str, Results]]:
@@ -65,7 +76,7 @@ def read(path: pathlib.Path) -> tuple[dict[str, Any], dict[str, Results]]:
     except ValueError:
         raise Wrong(f"{path} is not the output of ./dev bench --json") from None
     found = [line for line in lines if isinstance(line, dict)]
-    machine = next((line for line in found if list(line.get("servers", []))[:3] == list(LABELS)), None)
+    machine = next((line for line in found if set(LABELS) <= set(line.get("servers", []))), None)
     systems = machine["servers"] if machine else []
     measured: dict[str, Results] = {}
     for line in found if machine else []:
@@ -73,7 +84,15 @@ def read(path: pathlib.Path) -> tuple[dict[str, Any], dict[str, Results]]:
             measured.setdefault(line["scenario"], {system: [] for system in systems})[line["system"]].append(line)
     if machine is None or not measured:
         raise Wrong(f"{path} has no comparison of Belfry, Redis and NATS; run: ./dev bench all --json >{path}")
+    check_rounds(machine["command"], path)
     return machine, measured
+
+
+def labels_of(machine: dict[str, Any]) -> dict[str, str]:
+    """Of the systems that were measured, with the versions of Redis and Valkey."""
+    usual = {**LABELS, TUNED: TUNED_LABEL}
+    return {system: server.get("label") or usual.get(system) or f"Redis {server['version']}"
+            for system, server in machine["servers"].items()}
 
 
 def count(value: float) -> str:
@@ -94,31 +113,34 @@ def time(micros: float) -> str:
     return f"{micros:g} µs"
 
 
-def lines_of(measured: dict[str, Results], scenarios: tuple[Scenario, ...], x: str, metric: str) -> list[Line]:
+def lines_of(measured: dict[str, Results], labels: dict[str, str], scenarios: tuple[Scenario, ...], x: str,
+             metric: str) -> list[Line]:
     """For each system the medians over the scenarios' field `x`; a round with a flaw leaves a system without."""
     found = []
-    for system, label in ((system, label) for system, label in ALL_LABELS.items() if system != TUNED):
+    more_colours = itertools.cycle(MORE_COLOURS)
+    for system, label in ((system, label) for system, label in labels.items() if system != TUNED):
+        colour = COLOURS.get(system) or next(more_colours)
         spreads = [(getattr(each, x), bench_report.spread(METRICS[metric], measured[each.name][system]))
                    for each in scenarios if system in measured.get(each.name, {})]
         points = [(value, spread.median) for value, spread in spreads if spread is not None and spread.median > 0]
-        found += [Line(label, COLOURS.get(system, NEWER_REDIS_COLOUR), points)] if points else []
+        found += [Line(label, colour, points)] if points else []
     return found
 
 
-def plots(measured: dict[str, Results]) -> list[Plot]:
+def plots(measured: dict[str, Results], labels: dict[str, str]) -> list[Plot]:
     """Those that the run has figures for."""
     rate = ("messages/s published, to 10 subscribers each", "latency from the scheduled time", count, time)
     speed = "deliveries/s"
     found = [
-        Plot("latency", "Latency by message rate, p50 and p99: Belfry, Redis and NATS",
-             [Panel(title, *rate, lines_of(measured, RATES, "rate", metric), names_first=True)
+        Plot("latency", "Latency by message rate, p50 and p99: Belfry and its peers",
+             [Panel(title, *rate, lines_of(measured, labels, RATES, "rate", metric), names_first=True)
               for title, metric in (("median latency (p50)", "p50_us"),
                                     ("99th percentile latency (p99)", "p99_us"))]),
-        Plot("speed", "Deliveries per second by number of subscribers and by payload size: Belfry, Redis and NATS",
+        Plot("speed", "Deliveries per second by number of subscribers and by payload size: Belfry and its peers",
              [Panel("1 publisher, payloads of 128 bytes", "subscribers", speed, count, count,
-                    lines_of(measured, FANOUTS, "subscribers", "deliveries_per_s")),
+                    lines_of(measured, labels, FANOUTS, "subscribers", "deliveries_per_s")),
               Panel("1 publisher, 10 subscribers", "payload size", speed, size, count,
-                    lines_of(measured, SIZES, "size", "deliveries_per_s"), [each.size for each in SIZES])]),
+                    lines_of(measured, labels, SIZES, "size", "deliveries_per_s"), [each.size for each in SIZES])]),
     ]
     return [plot for plot in found if all(panel.lines for panel in plot.panels)]
 
@@ -131,69 +153,95 @@ def is_shown(row: bench_report.Row) -> bool:
     return (1 / row.ratio if row.metric.more and row.ratio else row.ratio) > BEHIND
 
 
-def ratio_text(row: bench_report.Row) -> str:
-    return "–" if row.ratio is None else f"{row.ratio:.2f}"
-
-
 def rows_of(measured: dict[str, Results], scenario: Scenario) -> list[bench_report.Row]:
     return list(bench_report.rows(scenario, measured[scenario.name], list(measured[scenario.name])))
 
 
-def table(measured: dict[str, Results], scenarios: list[Scenario]) -> str:
-    systems = list(measured[scenarios[0].name])
+def table(measured: dict[str, Results], labels: dict[str, str], scenarios: list[Scenario]) -> str:
     lines = []
     for scenario in scenarios:
         for number, row in enumerate(filter(is_shown, rows_of(measured, scenario))):
             lines.append(["" if number else f"{scenario.name}: {scenario.about}", row.metric.about,
                           *(bench_report.short(each.median) if each else "–" for each in row.spreads.values()),
-                          ratio_text(row)])
-    return bench_report.markdown(["scenario", "median", *(ALL_LABELS[system] for system in systems), "ratio"], lines)
+                          peer_cell(row, labels), ratio_cell(row.ratio)])
+    return bench_report.markdown(["scenario", "median", *labels.values(), BEST_PEER, "ratio"], lines)
 
 
-def steps_table(measured: dict[str, Results], scenarios: list[Scenario], title: str, labels: list[str]) -> str:
-    """Only the ratios, with a column for each step. The plots have the medians."""
-    columns = [rows_of(measured, each) for each in scenarios]
-    return bench_report.markdown([title, *labels], [[rows[0].metric.about, *map(ratio_text, rows)]
-                                                    for rows in zip(*columns)])
+def steps_table(measured: dict[str, Results], labels: dict[str, str], scenarios: list[Scenario], title: str,
+                steps: list[str]) -> str:
+    """Only the ratios and their peers, with a column for each step. The plots have the medians."""
+    lines = []
+    for rows in zip(*(rows_of(measured, each) for each in scenarios)):
+        lines += [[rows[0].metric.about, *(ratio_cell(row.ratio) for row in rows)],
+                  [f"its {BEST_PEER}", *(peer_cell(row, labels) for row in rows)]]
+    return bench_report.markdown([title, *steps], lines)
 
 
 def tables_text(machine: dict[str, Any], measured: dict[str, Results], drawn: list[Plot]) -> str:
+    labels = labels_of(machine)
     sizes, rates = ([each for each in steps if each.name in measured] for steps in (SIZES, RATES))
     others = [SCENARIOS[name] for name in measured if SCENARIOS[name] not in (*sizes, *rates)]
-    parts = [f"`{machine['command']}`"]
-    parts += [table(measured, others)] if others else []
+    peers = ", ".join(f"{bench_report.product(labels[system])} {server['version']}"
+                      for system, server in machine["servers"].items() if system not in ("belfry", TUNED))
+    parts = [f"`{machine['command']}`, with {peers}"]
+    parts += [table(measured, labels, others)] if others else []
     parts += [f"![{plot.about}](plots/{plot.name}.svg)" for plot in drawn]
     if sizes:
-        parts.append(steps_table(measured, sizes, "1 → 10, ratio by payload", [size(each.size) for each in sizes]))
+        parts.append(steps_table(measured, labels, sizes, "1 → 10, ratio by payload",
+                                 [size(each.size) for each in sizes]))
     if rates:
-        parts.append(steps_table(measured, rates, "1 → 10, ratio by messages/s",
+        parts.append(steps_table(measured, labels, rates, "1 → 10, ratio by messages/s",
                                  [count(each.rate or 0) for each in rates]))
     return "\n\n".join(parts) + "\n"
 
 
-def medians(page: str, wanted: Headline) -> list[str]:
-    """As the page prints them; dashes if it has no such line."""
+def generated(page: str) -> str:
+    return page.partition(TABLES[0])[2].partition(TABLES[1])[0]
+
+
+def cells_of(page: str, wanted: Headline) -> dict[str, str]:
+    """By column, as the page prints them but without ranges; none if it has no such line."""
     header: list[str] = []
     scenario = ""
-    for line in page.splitlines():
+    for line in (page if wanted.pasted else generated(page)).splitlines():
         cells = [cell.strip() for cell in line.strip("|").split("|")]
         if not line.startswith("|"):
             header = []
         elif not header:
             header = cells
-        elif set(wanted.columns) <= set(header) and len(cells) == len(header):
+        elif wanted.ours in header and len(cells) == len(header):
             scenario = cells[0].partition(":")[0] or scenario
-            if (scenario, cells[1]) == (wanted.scenario, wanted.metric):
-                return [cells[header.index(column)].partition(" (")[0] for column in wanted.columns]
-    return ["–"] * len(wanted.columns)
+            if (scenario, cells[1]) == (wanted.scenario, wanted.metric.about):
+                return {column: cell.partition(" (")[0] for column, cell in zip(header, cells)}
+    return {}
+
+
+def value_of(cell: str) -> float | None:
+    """Of a figure as bench_report.short prints it."""
+    found = re.fullmatch(r"(\d+(?:\.\d+)?) ?([kM]?)", cell)
+    return float(found[1]) * UNITS[found[2]] if found else None
+
+
+def headline_line(page: str, wanted: Headline) -> list[str]:
+    """The best peer and the ratio are those of the page. For a table without them, they follow from its figures."""
+    cells = cells_of(page, wanted)
+    ours = value_of(cells.get(wanted.ours, ""))
+    theirs = {column: value for column, cell in cells.items()
+              if re.fullmatch(wanted.peers, column) and (value := value_of(cell))}
+    if ours is None or not theirs:
+        return [wanted.about, "–", "–", "–"]
+    best = cells.get(BEST_PEER, "")
+    if best not in theirs:
+        best = (max if wanted.metric.more else min)(theirs, key=theirs.__getitem__)
+    name = re.sub(wanted.peers, r"\1", best)
+    return [wanted.about, cells[wanted.ours] + wanted.unit, f"{cells[best]}{wanted.unit} ({name})",
+            cells.get("ratio") or ratio_cell(ours / theirs[best])]
 
 
 def headline_text(page: str) -> str:
     """The README's table. It is read from the text of the page, so that the two cannot disagree."""
-    lines = [[each.about, *(median if median == "–" else median + after
-                            for median, after in zip(medians(page, each), each.columns.values()))]
-             for each in HEADLINES]
-    return bench_report.markdown(["", *LABELS.values()], lines) + "\n"
+    return bench_report.markdown(["", "Belfry", "Best peer", "Belfry / peer"],
+                                 [headline_line(page, each) for each in HEADLINES]) + "\n"
 
 
 def text_of(path: pathlib.Path) -> str:
@@ -220,11 +268,13 @@ def write(source: pathlib.Path | None, folder: pathlib.Path, readme: pathlib.Pat
     texts = {}
     if source:
         machine, measured = read(source)
-        drawn = plots(measured)
+        drawn = plots(measured, labels_of(machine))
         texts[page] = filled(page, TABLES, tables_text(machine, measured, drawn))
         texts.update((images / f"{plot.name}.svg", svg(plot.about, plot.panels)) for plot in drawn)
     if readme:
-        texts[readme] = filled(readme, HEADLINE, headline_text(texts.get(page) or text_of(page)))
+        text = texts.get(page) or text_of(page)
+        check_rounds(generated(text), page)
+        texts[readme] = filled(readme, HEADLINE, headline_text(text))
     if source:
         for old in images.glob("*.svg"):
             old.unlink()

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares consumer groups with Redis Streams, JetStream work queues and RabbitMQ quorum queues. All of them store
-messages on disk, and none waits for a sync after an acknowledgement. Runs on this machine, on loopback, in alternating
-rounds."""
+"""Compares consumer groups with the streams of each Redis and Valkey on the PATH, JetStream work queues and RabbitMQ
+quorum queues. All of them store messages on disk, and none waits for a sync after an acknowledgement. Runs on this
+machine, on loopback, in alternating rounds."""
 import shutil
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from bench_common import add_seconds, bench_parser, read_options
+from bench_common import add_seconds, bench_parser, read_options, server_version
 from bench_comparison import Comparison, compare
+from bench_peers import peer_versions, protocol_of, redis_peers
 from bench_scenarios import Result, Scenario
 from bench_servers import RABBITMQ
 from programs import answer_of
@@ -39,16 +40,17 @@ class GroupsBench(Comparison):
     scenarios = SCENARIOS
     labels = LABELS
     programs = PROGRAMS
+    each_redis = True
 
     def systems_of(self, scenario: Scenario) -> Iterable[str]:
         if scenario.name != "work":
             return ["belfry"]
-        return [system for system in LABELS if system != "rabbitmq" or RABBITMQ.exists()]
+        return [system for system in self.labels if system != "rabbitmq" or RABBITMQ.exists()]
 
     def start(self, system: str) -> Any:
         shutil.rmtree(self.folder / system, ignore_errors=True)
-        if system == "redis":
-            return self.servers.redis_streams(system, "everysec")
+        if system in redis_peers():
+            return self.servers.redis_streams(system, "everysec", system)
         if system == "nats":
             return self.servers.jetstream(system)
         if system == "rabbitmq":
@@ -59,17 +61,20 @@ class GroupsBench(Comparison):
 
     def run(self, system: str, scenario: Scenario) -> Result:
         server = self.start(system)
-        words = [self.options.bin / "belfry_groups_bench", scenario.name.partition("-")[0], system,
+        protocol = protocol_of(system)
+        words = [self.options.bin / "belfry_groups_bench", scenario.name.partition("-")[0], protocol,
                  "--server", server.address, "--server-pid", server.pid, "--seconds", self.options.seconds,
-                 "--messages", round(BACKLOG[system] * self.options.seconds), "--topics", scenario.topics]
+                 "--messages", round(BACKLOG[protocol] * self.options.seconds), "--topics", scenario.topics]
         found: Result = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
-                                  f"the load on {LABELS[system]}")
+                                  f"the load on {self.labels[system]}")
         self.servers.check()
         self.servers.kill(server)
         return found
 
     def versions(self) -> str:
-        return "messages of 128 bytes" + ("" if RABBITMQ.exists() else "; rabbitmq-server is not installed")
+        nats = f", NATS {server_version('nats', None)}" if "work" in self.options.names else ""
+        return (f"{peer_versions()}{nats}; messages of 128 bytes"
+                + ("" if RABBITMQ.exists() else "; rabbitmq-server is not installed"))
 
 
 def main(arguments: Sequence[str]) -> int:

@@ -7,10 +7,11 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 PANEL_WIDTH, HEIGHT = 450, 350
-LEFT, RIGHT, TOP, BOTTOM = 74, 56, 40, 54  # around the lines of a panel
-NAME_WIDTH, NAME_HEIGHT = 50, 15
+LEFT, RIGHT, TOP, BOTTOM = 74, 76, 40, 54  # around the lines of a panel
+NAME_WIDTH, NAME_HEIGHT = 66, 15
 TEXT = "#777d86"
 COLOURS = {"belfry": "#d9480f", "redis": "#1c7ed6", "nats": "#118a7e"}
+MORE_COLOURS = ("#9759e6", "#9c7400", "#d63f8c")
 
 
 class Line(NamedTuple):

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares presence with expiring keys in Redis, and request-reply with NATS. Runs on this machine, on loopback, in
-alternating rounds."""
+"""Compares presence with expiring keys in each Redis and Valkey on the PATH, and request-reply with NATS. Runs on this
+machine, on loopback, in alternating rounds."""
 import shutil
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from bench_common import add_seconds, bench_parser, read_options
+from bench_common import add_seconds, bench_parser, read_options, server_version
 from bench_comparison import Comparison, compare
+from bench_peers import peer_versions, protocol_of, redis_peers
 from bench_scenarios import LABELS, Result, Scenario
 from programs import answer_of
 
@@ -36,15 +37,18 @@ class PresenceBench(Comparison):
     scenarios = SCENARIOS
     labels = LABELS
     programs = PROGRAMS
+    each_redis = True
 
     def systems_of(self, scenario: Scenario) -> Iterable[str]:
-        return "belfry", "nats" if scenario.name == "requests" else "redis"
+        return ("belfry", "nats") if scenario.name == "requests" else ("belfry", *redis_peers())
 
     def start(self, system: str, scenario: Scenario) -> Any:
         if system == "nats":
             return self.servers.nats()
-        if system == "redis":
-            return self.servers.redis() if scenario.name == "memory" else self.servers.redis_streams("redis", "always")
+        if system in redis_peers():
+            shutil.rmtree(self.folder / system, ignore_errors=True)
+            return (self.servers.redis_streams(system, "always", system) if scenario.name == "disk"
+                    else self.servers.redis(system))
         configuration = self.folder / "presence.toml"
         configuration.write_text(TOPICS)
         shutil.rmtree(self.folder / "data", ignore_errors=True)
@@ -54,16 +58,17 @@ class PresenceBench(Comparison):
     def run(self, system: str, scenario: Scenario) -> Result:
         server = self.start(system, scenario)
         words = [self.options.bin / "belfry_presence_bench", "requests" if scenario.name == "requests" else "members",
-                 system, "--server", server.address, "--server-pid", server.pid, "--topic", scenario.name,
+                 protocol_of(system), "--server", server.address, "--server-pid", server.pid, "--topic", scenario.name,
                  "--seconds", self.options.seconds]
         found: Result = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
-                                  f"the load on {LABELS[system]}")
+                                  f"the load on {self.labels[system]}")
         self.servers.check()
         self.servers.kill(server)
         return found
 
     def versions(self) -> str:
-        return "data and requests of 64 bytes"
+        nats = f", NATS {server_version('nats', None)}" if "requests" in self.options.names else ""
+        return f"{peer_versions()}{nats}; data and requests of 64 bytes"
 
 
 def main(arguments: Sequence[str]) -> int:

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares Belfry's Redis listener with redis-server: the same commands to both, on this machine, on loopback, in
-alternating rounds. Subscribers only read bytes, so that mostly the servers' work is measured. Then measures the memory
-of a connection and of a subscription. bench/README.md explains the method."""
+"""Compares Belfry's Redis listener with each Redis and Valkey on the PATH: the same commands to all, on this machine,
+on loopback, in alternating rounds. Subscribers only read bytes, so that mostly the servers' work is measured. Then
+measures the memory of a connection and of a subscription. bench/README.md explains the method."""
 import contextlib
 import csv
 import socket
 
+import bench_report
 from bench_common import add_seconds, bench_parser, raise_open_files, read_options
 from bench_comparison import ComparisonAndMore, compare
 from bench_idle import resident_bytes
+from bench_peers import peer_versions, redis_peers
 from bench_scenarios import FAST, PAYLOAD_BYTES, Scenario
 from bench_servers import find
 from programs import Trouble, answer_of, output_of
@@ -64,9 +66,15 @@ class RedisBench(ComparisonAndMore):
     labels = LABELS
     programs = PROGRAMS
     alone = (MEMORY,)
+    each_redis = True
+
+    def __init__(self, options, servers, folder):
+        super().__init__(options, servers, folder)
+        self.about = f"; {peer_versions()}"
 
     def start(self):
-        return {"belfry": self.servers.belfry_as_redis(self.options.bin), "redis": self.servers.redis()}
+        return {"belfry": self.servers.belfry_as_redis(self.options.bin),
+                **{peer: self.servers.redis(peer) for peer in redis_peers()}}
 
     def run_redis_benchmark(self, server, scenario):
         """It ends after so many publishes, not after a time."""
@@ -87,7 +95,7 @@ class RedisBench(ComparisonAndMore):
                  self.options.seconds, "--warmup", min(1.0, self.options.seconds / 5)]
         words += ["--one-at-a-time"] if scenario.name == "round-trip" else []
         found = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
-                          f"the load on {LABELS[system]}")
+                          f"the load on {self.labels[system]}")
         self.servers.check()
         return found
 
@@ -117,9 +125,14 @@ class RedisBench(ComparisonAndMore):
                 costs[system] = (round(idle), round((resident_bytes([server.pid]) - before) / CHANNELS))
         self.out({"type": "memory", **{system: {"connection": cost[0], "subscription": cost[1]}
                                        for system, cost in costs.items()}})
-        (ours, our_channel), (theirs, their_channel) = costs["belfry"], costs["redis"]
-        return [f"memory: an idle connection {ours} B, Redis {theirs} B",
-                f"memory: a subscribed channel {our_channel} B, Redis {their_channel} B"]
+        return [self.memory_line(about, {system: cost[at] for system, cost in costs.items()})
+                for at, about in enumerate(("an idle connection", "a subscribed channel"))]
+
+    def memory_line(self, about, costs):
+        best = min(redis_peers(), key=costs.get)
+        theirs = ", ".join(f"{self.labels[peer]} {costs[peer]} B" for peer in redis_peers())
+        ratio = bench_report.ratio_cell(costs["belfry"] / costs[best] if costs[best] > 0 else None)
+        return f"memory: {about} {costs['belfry']} B, {theirs}; Belfry / {self.labels[best]}: {ratio}"
 
 
 def main(arguments):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares writing and reading persistent replay topics with Redis Streams, NATS JetStream, and the same batches
-written directly to RocksDB, all on this machine and disk, in alternating rounds. Then measures Belfry alone: live
-latency while a reader catches up, a restart with a long log, and the memory of idle topics.
+"""Compares writing and reading persistent replay topics with the streams of each Redis and Valkey on the PATH, NATS
+JetStream, and the same batches written directly to RocksDB, all on this machine and disk, in alternating rounds. Then
+measures Belfry alone: live latency while a reader catches up, a restart with a long log, and the memory of idle topics.
 bench/README.md explains the method."""
 import json
 import os
@@ -19,6 +19,7 @@ import bench_revision
 from bench_common import (bench_parser, check_programs, cpu_model, first_line, number, read_options, run_with_servers,
                           server_version)
 from bench_comparison import Comparison
+from bench_peers import labels_of, peer_versions, redis_peers
 from programs import answer_of
 
 PROGRAMS = ("belfryd", "belfry_peer_bench", "rocks_bench")
@@ -82,13 +83,14 @@ class ReplayBench(Comparison):
     """Its load may be called from other threads."""
     kind = "replay"
     scenarios = stores.SCENARIOS
-    # RocksDB follows Belfry, whose batches it gets.
-    labels = {name: store.label for name, store in stores.STORES.items()}
     programs = PROGRAMS
     compared = "store"
 
     def __init__(self, options, servers, folder):
         super().__init__(options, servers, folder)
+        # RocksDB follows Belfry, whose batches it gets.
+        self.stores = stores.stores_with(labels_of(redis_peers()))
+        self.labels = {name: store.label for name, store in self.stores.items()}
         self.running = {}
         self.batches = (1, 1)  # messages in a row, and in a write, of Belfry's last run
         self.runs = 0
@@ -128,7 +130,7 @@ class ReplayBench(Comparison):
         return {**FLAWLESS, **result, "published": messages, "per_batch": per_batch, "per_write": per_write}
 
     def run(self, name, scenario):
-        store = stores.STORES[name]
+        store = self.stores[name]
         messages = max(1, int(self.options.messages * scenario.fraction))
         if store.protocol is None:
             return self.straight(scenario, messages)
@@ -157,16 +159,23 @@ class ReplayBench(Comparison):
                 "filesystem": first_line("stat", "-f", "-c", "%T", self.folder),
                 "load_average": round(os.getloadavg()[0], 2), "revision": bench_revision.described(),
                 "clients": versions, "redis": server_version("redis", None), "nats": server_version("nats", None),
+                "peers": {name: peer.described() for name, peer in redis_peers().items()},
                 "servers": {name: {"pid": server.pid, "address": server.address, "settings": server.settings}
                             for name, server in self.running.items()}}
 
+    def start_server(self, store):
+        if store.protocol == "belfry":
+            return self.servers.belfry_with_replay(store.server, self.options.bin)
+        if store.protocol == "nats":
+            return self.servers.jetstream(store.server)
+        peer, _, fsync = store.server.rpartition("-")
+        return self.servers.redis_streams(store.server, fsync, peer)
+
     def start(self):
         check_programs(self.options.bin, PROGRAMS)
-        if set(self.options.names) & set(stores.SCENARIOS):
-            self.running["belfry"] = self.servers.belfry_with_replay("belfry", self.options.bin)
-            self.running["redis-always"] = self.servers.redis_streams("redis-always", "always")
-            self.running["redis-everysec"] = self.servers.redis_streams("redis-everysec", "everysec")
-            self.running["jetstream"] = self.servers.jetstream("jetstream")
+        for store in self.stores.values() if set(self.options.names) & set(stores.SCENARIOS) else ():
+            if store.server and store.server not in self.running:
+                self.running[store.server] = self.start_server(store)
 
     def go(self):
         self.start()
@@ -174,12 +183,13 @@ class ReplayBench(Comparison):
         self.out(machine)
         measured = {name: self.measure(stores.SCENARIOS[name]) for name in self.options.names
                     if name in stores.SCENARIOS}
-        found = list(stores.ratios(measured["store"])) if "store" in measured else []
+        found = [figure for name, results in measured.items() for figure in stores.ratios(name, results, self.stores)]
         for name in self.options.names:
             if name in stores.ALONE:
                 found += getattr(bench_replay_alone, name)(self)
         for figure in found:
-            self.out({"type": "figure", "about": figure.about, "measured": figure.measured})
+            self.out({"type": "figure", "about": figure.about, "measured": figure.measured,
+                      "peer": figure.peer and figure.peer.name})
         if not self.options.json:
             self.show(machine, measured, found)
 
@@ -189,11 +199,11 @@ class ReplayBench(Comparison):
                  f"{machine['cores']} cores ({machine['cpu']}), kernel {machine['kernel']}, {machine['system']}, "
                  f"file system {machine['filesystem']}, load average {machine['load_average']} before, revision "
                  f"{machine['revision'] or 'unknown'}",
-                 f"Belfry {machine['clients']['belfry']}, Redis {machine['redis']}, NATS {machine['nats']}"
+                 f"Belfry {machine['clients']['belfry']}, {peer_versions()}, NATS {machine['nats']}"
                  + (f" ({settings})" if settings else "")]
         form = bench_report.markdown if self.options.markdown else bench_report.aligned
         head = f"`{lines[0]}`: {'; '.join(lines[1:])}." if self.options.markdown else "\n".join(lines)
-        parts = [head] + ([form(*stores.table(measured))] if measured else [])
+        parts = [head] + ([form(*stores.table(measured, self.stores))] if measured else [])
         print("\n\n".join(parts + ([form(*stores.figure_table(found))] if found else [])), flush=True)
 
 

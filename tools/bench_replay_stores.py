@@ -28,20 +28,25 @@ class Scenario(NamedTuple):
 
 
 class Figure(NamedTuple):
-    """A result outside the table of stores. `measured`: None if a round had a flaw."""
+    """A result outside the table of stores. `measured`: None if a round had a flaw. `peer`: of a ratio, the store that
+    Belfry is compared with."""
     about: str
     measured: float | None
+    peer: Store | None = None
 
 
-STORES = {store.name: store for store in (
-    Store("belfry-sync", "Belfry sync", "belfry", "belfry", "sync"),
-    Store("rocksdb", "RocksDB sync", None, None, "sync"),
-    Store("redis-always", "Redis always", "redis", "redis-always", "sync"),
-    Store("belfry-async", "Belfry async", "belfry", "belfry", "async"),
-    Store("redis-everysec", "Redis everysec", "redis", "redis-everysec", "async"),
-    Store("jetstream", "JetStream", "nats", "jetstream", "async"),
-)}
-PEERS = ("redis-always", "redis-everysec", "jetstream")
+def stores_with(peers: dict[str, str]) -> dict[str, Store]:
+    """By name. `peers`: the labels of the servers that speak Redis's protocol, by their names."""
+    def streams(fsync: str, durable: str) -> Iterator[Store]:
+        return (Store(f"{peer}-{fsync}", f"{label} {fsync}", "redis", f"{peer}-{fsync}", durable)
+                for peer, label in peers.items())
+    return {store.name: store for store in (
+        Store("belfry-sync", "Belfry sync", "belfry", "belfry", "sync"),
+        Store("rocksdb", "RocksDB sync", None, None, "sync"),
+        *streams("always", "sync"),
+        Store("belfry-async", "Belfry async", "belfry", "belfry", "async"),
+        *streams("everysec", "async"),
+        Store("jetstream", "JetStream", "nats", "jetstream", "async"))}
 
 
 def rate(count: str, seconds: str) -> Callable[[Result], float | None]:
@@ -81,38 +86,52 @@ ALONE = {
 }
 
 
-def ratios(results: Results) -> Iterator[Figure]:
-    """Of the scenario "store": Belfry over the best of the stores that give the same guarantee."""
-    for about, name, ours, peers in (
-            ("stored, sync: Belfry / RocksDB with the same batches and syncs", "publishes_per_s", "belfry-sync",
-             ("rocksdb",)),
-            ("stored, sync: Belfry / Redis always", "publishes_per_s", "belfry-sync", ("redis-always",)),
-            ("stored, async: Belfry / best of Redis everysec and JetStream", "publishes_per_s", "belfry-async",
-             ("redis-everysec", "jetstream")),
-            ("read: Belfry / best peer", "read_per_s", "belfry-sync", PEERS)):
-        metric = METRICS[name]
-        theirs = bench_report.best(metric, [bench_report.spread(metric, results[peer]) for peer in peers])
-        yield Figure(about, bench_report.ratio(bench_report.spread(metric, results[ours]), theirs))
+# By scenario: what is compared, the metric, Belfry's store, and the guarantees of the peers that count.
+RATIOS = {
+    "store": (("stored, sync", "publishes_per_s", "belfry-sync", ("sync",)),
+              ("stored, async", "publishes_per_s", "belfry-async", ("async",)),
+              ("read", "read_per_s", "belfry-sync", ("sync", "async"))),
+    "single": (("latency p50 of a single publish, sync", "p50_us", "belfry-sync", ("sync",)),
+               ("latency p50 of a single publish, async", "p50_us", "belfry-async", ("async",))),
+}
+
+
+def ratios(scenario: str, results: Results, stores: dict[str, Store]) -> Iterator[Figure]:
+    """Belfry over the best of the peers that give the same guarantee."""
+    def figure(about: str, metric: Metric, ours: str, peers: Iterable[str]) -> Figure:
+        spreads = {store: bench_report.spread(metric, results[store]) for store in stores}
+        peer = bench_report.best(metric, spreads, peers)
+        if peer is None:
+            return Figure(about, None)
+        return Figure(about, bench_report.ratio(spreads[ours], spreads[peer]), stores[peer])
+    if scenario == "store":
+        yield figure("stored, sync: Belfry / RocksDB with the same batches and syncs", METRICS["publishes_per_s"],
+                     "belfry-sync", ["rocksdb"])
+    for about, metric, ours, guarantees in RATIOS[scenario]:
+        yield figure(f"{about}: Belfry / best peer", METRICS[metric], ours,
+                     [name for name, store in stores.items()
+                      if store.protocol in ("redis", "nats") and store.durable in guarantees])
 
 
 def figure_table(figures: Iterable[Figure]) -> Table:
-    return ["figure", "measured"], [
-        [each.about, "–" if each.measured is None else bench_report.short(each.measured)] for each in figures]
+    return ["figure", "measured", "compared with"], [
+        [each.about, "–" if each.measured is None else bench_report.short(each.measured),
+         each.peer.label if each.peer else ""] for each in figures]
 
 
-def table(measured: dict[str, Results]) -> Table:
+def table(measured: dict[str, Results], stores: dict[str, Store]) -> Table:
     """`measured`: scenario name -> store -> results."""
-    header = ["scenario", "median (min–max)", *(store.label for store in STORES.values())]
+    header = ["scenario", "median (min–max)", *(store.label for store in stores.values())]
     lines = []
     for name, results in measured.items():
         title = f"{name}: {SCENARIOS[name].about}"
         for metric in SCENARIOS[name].metrics:
             lines.append([title, METRICS[metric].about,
                           *(bench_report.cell(bench_report.spread(METRICS[metric], results[store]))
-                            if results.get(store) else "–" for store in STORES)])
+                            if results.get(store) else "–" for store in stores)])
             title = ""
         for flaw in bench_report.FLAWS:
             if any(flaw.value(result) for each in results.values() for result in each):
                 lines.append(["", flaw.about, *(bench_report.flaw_cell(flaw, results.get(store, []))
-                                                for store in STORES)])
+                                                for store in stores)])
     return header, lines

@@ -1,16 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """Summarizes the rounds of `./dev bench` as medians, ranges and ratios, in a table or as JSON."""
 import json
+import re
 import statistics
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, NamedTuple
 
-from bench_scenarios import BEHIND_US, METRICS, TUNED, Metric, Result, Scenario
+from bench_scenarios import BEHIND_US, METRICS, PLAIN, TUNED, Metric, Result, Scenario
 
 # system -> what it got in each round. Nothing: it was not measured.
 Results = dict[str, list[Result]]
 # A header, and lines of cells.
 Table = tuple[list[str], list[list[str]]]
+# The header of the column that names it.
+BEST_PEER = "best peer"
 
 
 class Spread(NamedTuple):
@@ -22,12 +25,13 @@ class Spread(NamedTuple):
 
 class Row(NamedTuple):
     """`spreads`: by system; None where a round had a flaw or nothing was measured. `ratio`: ours / the best peer's.
-    `ratios`: ours / theirs, by peer."""
+    `ratios`: ours / theirs, by peer. `best_peer`: None if no peer has a figure."""
     scenario: Scenario
     metric: Metric
     spreads: dict[str, Spread | None]
     ratio: float | None
     ratios: dict[str, float | None]
+    best_peer: str | None
 
 
 class Flaw(NamedTuple):
@@ -74,25 +78,26 @@ def keeps_up(results: list[Result]) -> bool:
     return latency is not None and latency.median <= BEHIND_US
 
 
-def best(metric: Metric, spreads: Iterable[Spread | None]) -> float | None:
-    medians = [each.median for each in spreads if each is not None]
-    if not medians:
-        return None
-    return max(medians) if metric.more else min(medians)
+def best(metric: Metric, spreads: dict[str, Spread | None], peers: Iterable[str]) -> str | None:
+    """The peer with the best median; None if none has a figure."""
+    medians = {peer: each.median for peer in peers if (each := spreads[peer]) is not None}
+    return (max if metric.more else min)(medians, key=medians.__getitem__, default=None)
 
 
-def ratio(ours: Spread | None, theirs: float | None) -> float | None:
-    return ours.median / theirs if ours is not None and theirs else None
+def ratio(ours: Spread | None, theirs: Spread | None) -> float | None:
+    return ours.median / theirs.median if ours is not None and theirs is not None and theirs.median else None
 
 
 def rows(scenario: Scenario, results: Results, systems: Sequence[str]) -> Iterator[Row]:
     """One Row for each metric. The first of `systems` is ours."""
-    ours, *peers = (system for system in systems if system != TUNED)
+    ours, *others = (system for system in systems if system != TUNED)
+    peers = [system for system in others if system != PLAIN and results[system]] or others
     for name in scenario.metrics:
         metric = METRICS[name]
         spreads = {system: spread(metric, results[system]) for system in systems}
-        yield Row(scenario, metric, spreads, ratio(spreads[ours], best(metric, [spreads[peer] for peer in peers])),
-                  {peer: ratio(spreads[ours], best(metric, [spreads[peer]])) for peer in peers})
+        peer = best(metric, spreads, peers)
+        ratios = {system: ratio(spreads[ours], spreads[system]) for system in others}
+        yield Row(scenario, metric, spreads, ratios[peer] if peer else None, ratios, peer)
 
 
 def short(value: float) -> str:
@@ -112,6 +117,14 @@ def cell(each: Spread | None) -> str:
     return f"{short(each.median)} ({short(each.least)}–{short(each.greatest)})"
 
 
+def ratio_cell(each: float | None) -> str:
+    return "–" if each is None else f"{each:.2f}"
+
+
+def peer_cell(row: Row, labels: dict[str, str]) -> str:
+    return labels[row.best_peer] if row.best_peer else "–"
+
+
 def flaw_cell(flaw: Flaw, results: list[Result]) -> str:
     if not results:
         return "–"
@@ -123,18 +136,20 @@ def flaw_cell(flaw: Flaw, results: list[Result]) -> str:
 
 def table(measured: Iterable[tuple[Scenario, Results]], systems: Sequence[str], labels: dict[str, str],
           each_peer: bool = False) -> Table:
-    """`measured`: in order. `each_peer`: a ratio to each peer, instead of one to the best."""
-    ours, *peers = (system for system in systems if system != TUNED)
-    against = [labels[peer] for peer in peers] if each_peer or len(peers) == 1 else ["best peer"]
+    """`measured`: in order. `each_peer`: a ratio to each peer, instead of the best peer and the ratio to it."""
+    ours, *others = (system for system in systems if system != TUNED)
+    to_best = not each_peer and len(others) > 1
+    against = [system for system in others if not to_best or system == PLAIN]
     header = ["scenario", "median (min–max)", *(labels[system] for system in systems),
-              *(f"{labels[ours]} / {label}" for label in against)]
+              *(f"{labels[ours]} / {labels[system]}" for system in against),
+              *([BEST_PEER, f"{labels[ours]} / {BEST_PEER}"] if to_best else [])]
     lines = []
     for scenario, results in measured:
         title = f"{scenario.name}: {scenario.about}"
         for row in rows(scenario, results, systems):
-            ratios = list(row.ratios.values()) if each_peer else [row.ratio]
             lines.append([title, row.metric.about, *(cell(row.spreads[system]) for system in systems),
-                          *("–" if each is None else f"{each:.2f}" for each in ratios)])
+                          *(ratio_cell(row.ratios[system]) for system in against),
+                          *([peer_cell(row, labels), ratio_cell(row.ratio)] if to_best else [])])
             title = ""
         for flaw in FLAWS:
             if any(flaw.value(result) for each in results.values() for result in each):
@@ -163,8 +178,13 @@ def summaries(scenario: Scenario, results: Results, systems: Sequence[str]) -> I
         for system in systems:
             each = row.spreads[system]
             found[system] = each and {"median": each.median, "least": each.least, "greatest": each.greatest}
-        found["ratio"], found["ratios"] = row.ratio, row.ratios
+        found["ratio"], found["ratios"], found["best_peer"] = row.ratio, row.ratios, row.best_peer
         yield json.dumps(found, ensure_ascii=False)
+
+
+def product(label: str) -> str:
+    """Without the version."""
+    return re.sub(r" [\d.]+$", "", label)
 
 
 def headline(machine: dict[str, Any], labels: dict[str, str]) -> list[str]:
@@ -173,7 +193,7 @@ def headline(machine: dict[str, Any], labels: dict[str, str]) -> list[str]:
     return [machine["command"],
             f"{machine['cores']} cores ({machine['cpu']}), kernel {machine['kernel']}, {machine['system']}, "
             f"load average {machine['load_average']} before, revision {machine['revision'] or 'unknown'}",
-            ", ".join(f"{labels[system]} {server['version']} ({server['settings']})"
+            ", ".join(f"{product(labels[system])} {server['version']} ({server['settings']})"
                       for system, server in machine["servers"].items()),
             "through " + ", ".join(f"{names.get(name, name)} {version}"
                                    for name, version in machine["clients"].items())]

@@ -4,12 +4,14 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 PAYLOAD_BYTES = 128
+# The shortest rounds whose results go into the docs.
+ROUND_SECONDS = 2
 LABELS = {"belfry": "Belfry", "redis": "Redis", "nats": "NATS"}
-# A further peer, where it is installed.
-NEWER_REDIS = "newer-redis"
 # Belfry with the client's inline executor. It stands beside the defaults, and is no peer.
 TUNED = "belfry-inline"
-ALL_LABELS = {**LABELS, NEWER_REDIS: "Newer Redis", TUNED: "Belfry, inline executor"}
+TUNED_LABEL = "Belfry, inline executor"
+# Belfry without the feature that is measured. It has a ratio of its own, and competes with no peer.
+PLAIN = "plain"
 
 # What one run found, as belfry_peer_bench says it.
 Result = dict[str, Any]

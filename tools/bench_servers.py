@@ -3,15 +3,14 @@
 and their output limits are lifted, so that none drops messages or disconnects a client where another would not. Every
 process that was started is stopped by its process id."""
 import json
-import os
 import pathlib
 import re
 import shutil
 import socket
-import subprocess
 import time
 import urllib.request
 
+from bench_peers import redis_peers
 from programs import END_SECONDS, START_SECONDS, Program, Trouble, wait_for_ports
 
 PORT_TRIES = 5  # a free port may be taken by another before the server has it
@@ -97,19 +96,8 @@ def nats_neighbours(routez):
     return len({route["remote_id"] for route in routez.get("routes") or ()})
 
 
-def redis_version(program):
-    printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=False).stdout
-    return printed.partition("v=")[2].split(" ")[0]
-
-
-def newer_redis():
-    """The newest redis-server on the PATH, if it is newer than the first one there."""
-    def numbers(program):
-        return [int(number) for number in re.findall(r"\d+", redis_version(program))]
-    first = find("redis-server")
-    others = filter(None, (shutil.which("redis-server", path=folder) for folder in os.get_exec_path()))
-    newest = max([first, *others], key=numbers)
-    return None if newest == first else newest
+def redis_program(peer="redis"):
+    return redis_peers()[peer].program
 
 
 class Servers:
@@ -209,10 +197,10 @@ class Servers:
         configuration.write_text(REPLAY_SETTINGS)
         return self.belfry(name, binaries, ["--config", configuration], "persistent topics, durability sync and async")
 
-    def redis_streams(self, name, fsync):
+    def redis_streams(self, name, fsync, peer="redis"):
         settings = ["--save", "", "--appendonly", "yes", "--appendfsync", fsync]
         program, port = self.start_on_free_port(
-            name, lambda port: [find("redis-server"), "--bind", "127.0.0.1", "--port", str(port), *settings],
+            name, lambda port: [redis_program(peer), "--bind", "127.0.0.1", "--port", str(port), *settings],
             b"PING\r\n", b"+PONG")
         return Server(name, program, port, f"save '', appendonly yes, appendfsync {fsync}")
 
@@ -287,7 +275,7 @@ class Servers:
         for number in range(nodes):
             bus = free_port()
             program, port = self.start_on_free_port(
-                f"redis-{number}", lambda port, bus=bus: [find("redis-server"), "--bind", "127.0.0.1", "--port",
+                f"redis-{number}", lambda port, bus=bus: [redis_program(), "--bind", "127.0.0.1", "--port",
                                                           str(port), "--cluster-port", str(bus), "--cluster-enabled",
                                                           "yes", *REDIS_SETTINGS],
                 b"PING\r\n", b"+PONG")
@@ -336,8 +324,9 @@ class Servers:
             self.await_all("JetStream", lambda: all(map(led, servers)))
         return servers
 
-    def redis(self, name="redis", path=None, more=()):
-        words = [path or find("redis-server"), "--bind", "127.0.0.1", *REDIS_SETTINGS, *more]
+    def redis(self, name="redis", more=()):
+        """`name`: one of redis_peers()."""
+        words = [redis_program(name), "--bind", "127.0.0.1", *REDIS_SETTINGS, *more]
         program, port = self.start_on_free_port(name, lambda port: [*words, "--port", str(port)], b"PING\r\n", b"+PONG")
         return Server(name, program, port, "save '', appendonly no, client-output-buffer-limit pubsub 0 0 0")
 

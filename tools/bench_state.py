@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Measures the key-value store: writes, compared with Redis (SET with PX and PUBLISH in one transaction) and with plain
-messages on the same broker; reads; the size of an entry; and the CPU time of a broker whose entries have a TTL. Runs on
-this machine, on loopback, in alternating rounds."""
+"""Measures the key-value store: writes, compared with each Redis and Valkey on the PATH (SET with PX and PUBLISH in one
+transaction) and with plain messages on the same broker; reads; the size of an entry; and the CPU time of a broker whose
+entries have a TTL. Runs on this machine, on loopback, in alternating rounds."""
 import pathlib
 import shutil
 import subprocess
@@ -12,6 +12,7 @@ from typing import Any
 from bench_common import add_seconds, bench_parser, read_options
 from bench_comparison import Comparison, compare
 from bench_idle import resident_bytes
+from bench_peers import peer_versions, redis_peers
 from bench_report import Results
 from bench_scenarios import PAYLOAD_BYTES, Result, Scenario
 from bench_servers import find
@@ -77,13 +78,13 @@ class StateBench(Comparison):
     scenarios = SCENARIOS
     labels = LABELS
     programs = PROGRAMS
-    each_peer = True
+    each_redis = True
     servers_of: dict[str, Any] = {}  # by system, for one scenario
     turn = 0
 
     def systems_of(self, scenario: Scenario) -> Iterable[str]:
         if scenario.metrics == METRICS:
-            return LABELS
+            return self.labels
         return ("belfry", "plain") if scenario.name == "idle" else ("belfry",)
 
     def start_belfry(self) -> Any:
@@ -98,11 +99,12 @@ class StateBench(Comparison):
         shutil.rmtree(self.folder / "data", ignore_errors=True)
 
     def load(self, server: Any, system: str, replay: str, messages: int, *more: Any, readers: int = 0) -> Result:
-        words = [self.options.bin / "belfry_peer_bench", "redis" if system == "redis" else "belfry", "--replay",
+        protocol = "redis" if system in redis_peers() else "belfry"
+        words = [self.options.bin / "belfry_peer_bench", protocol, "--replay",
                  "--server", server.address, "--server-pid", server.pid, "--publishers", 4, "--readers", readers,
                  "--messages", messages, "--size", PAYLOAD_BYTES, "--topic", f"{system}.{replay}.{self.turn}", *more]
         found: Result = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
-                                  f"the load on {LABELS[system]}")
+                                  f"the load on {self.labels[system]}")
         return found
 
     def size(self, replay: str, keys: int) -> Result:
@@ -166,17 +168,19 @@ class StateBench(Comparison):
             return super().measure(scenario)
         belfry = self.start_belfry()
         self.servers_of = {"belfry": belfry, "plain": belfry}
-        if "redis" in self.systems_of(scenario):
-            self.servers_of["redis"] = (self.servers.redis() if scenario.name == "memory"
-                                        else self.servers.redis_streams("redis", "always"))
+        peers = [system for system in self.systems_of(scenario) if system in redis_peers()]
+        for peer in peers:
+            self.servers_of[peer] = (self.servers.redis(peer) if scenario.name == "memory"
+                                     else self.servers.redis_streams(peer, "always", peer))
         results = super().measure(scenario)
         self.end_belfry(belfry)
-        if "redis" in self.servers_of:
-            self.servers.kill(self.servers_of["redis"])
+        for peer in peers:
+            self.servers.kill(self.servers_of[peer])
+            shutil.rmtree(self.folder / peer, ignore_errors=True)
         return results
 
     def versions(self) -> str:
-        return "values of 128 bytes, 4 publishers with 8,192 writes in flight"
+        return f"{peer_versions()}; values of 128 bytes, 4 publishers with 8,192 writes in flight"
 
 
 def main(arguments: Sequence[str]) -> int:

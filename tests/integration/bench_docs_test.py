@@ -18,11 +18,15 @@ import bench_docs  # noqa: E402
 import bench_plots  # noqa: E402
 import bench_replay_stores  # noqa: E402
 import bench_report  # noqa: E402
-from bench_scenarios import LABELS, SCENARIOS  # noqa: E402
+from bench_scenarios import SCENARIOS  # noqa: E402
 
-MACHINE = {"type": "machine", "command": "./dev bench all", "cores": 2, "cpu": "a CPU", "kernel": "6.1",
+LABELS = {"belfry": "Belfry", "redis": "Redis 7.0", "newer-redis": "Redis 8.8", "valkey": "Valkey 9.1", "nats": "NATS"}
+VERSIONS = dict(zip(LABELS, ("0.1.0", "7.0.15", "8.8.0", "9.1.0", "2.9.10")))
+COMMAND = "./dev bench all --rounds 5 --seconds 2 --json"
+MACHINE = {"type": "machine", "command": COMMAND, "cores": 2, "cpu": "a CPU", "kernel": "6.1",
            "system": "Debian", "load_average": 0.01, "revision": None, "clients": {"belfry": "0.1.0"},
-           "servers": {system: {"version": "1.0", "settings": "defaults"} for system in LABELS}}
+           "servers": {system: {"version": VERSIONS[system], "label": label, "settings": "defaults"}
+                       for system, label in LABELS.items()}}
 
 
 def run(scenario, system, value, lost=0):
@@ -60,7 +64,7 @@ class Docs(unittest.TestCase):
         above, table, below = parts(self.readme.read_text(), bench_docs.HEADLINE)
         self.assertEqual((above, below), ("above\n", "below\n"))
         header, _, *lines = (line.strip("| ").split(" | ") for line in table.splitlines())
-        self.assertEqual(header, ["Belfry", "Redis", "NATS"])
+        self.assertEqual(header, ["Belfry", "Best peer", "Belfry / peer"])
         return [line[1:] for line in lines]
 
     def images(self):
@@ -80,7 +84,8 @@ class Docs(unittest.TestCase):
         for name in SCENARIOS:
             if not name.startswith(("size-", "rate-")):
                 self.assertIn(f"| {name}: ", parts(page, bench_docs.TABLES)[1])
-        for steps in ("| 16 B | 64 B |", "| 1 k | 1.6 k |", "| latency p99, µs | 1.00 | 1.00 |"):
+        for steps in ("| 16 B | 64 B |", "| 1 k | 1.6 k |", "| latency p99, µs | 1.00 | 1.00 |",
+                      "| its best peer | Redis 7.0 |", "with Redis 7.0.15, Redis 8.8.0, Valkey 9.1.0, NATS 2.9.10"):
             self.assertIn(steps, page)
         self.assertEqual(parts(page, bench_docs.TABLES)[::2], parts(before, bench_docs.TABLES)[::2])
 
@@ -93,11 +98,29 @@ class Docs(unittest.TestCase):
         self.assertEqual(self.headline()[:2], [["–"] * 3] * 2)
 
     def test_the_readme_gets_the_figures_of_the_run(self):
-        values = {"fanout-10": (1, 2, 3), "fanout-100": (7e6, 2.5e6, 900e3), "latency": (310, 220, 530)}
+        values = {"fanout-10": (1, 2, 3, 4, 5), "fanout-100": (7e6, 2.5e6, 850e3, 1e6, 900e3),
+                  "latency": (310, 220.4, 250, 220.1, 530)}
         done = self.docs(MACHINE, *(run(name, system, value) for name in values
                                     for system, value in zip(LABELS, values[name])))
         self.assertEqual((done.returncode, done.stderr), (0, ""), done)
-        self.assertEqual(self.headline()[:2], [["7.00 M", "2.50 M", "900 k"], ["310 µs", "220 µs", "530 µs"]])
+        self.assertEqual(self.headline()[:2], [["7.00 M", "2.50 M (Redis 7.0)", "2.80"],
+                                               ["310 µs", "220 µs (Valkey 9.1)", "1.41"]])
+        self.assertIn("| 7.00 M | 2.50 M | 850 k | 1.00 M | 900 k | Redis 7.0 | 2.80 |", self.page.read_text())
+
+    def test_short_rounds_are_refused(self):
+        runs = [run("fanout-100", system, 77) for system in LABELS]
+        self.assertEqual(self.docs(MACHINE, *runs).returncode, 0)
+        before = self.page.read_text(), self.readme.read_text()
+        short = COMMAND.replace("--seconds 2", "--seconds 1.9")
+        done = self.docs({**MACHINE, "command": short}, *runs)
+        self.assertEqual((done.returncode, done.stdout), (1, ""), done)
+        self.assertIn("bench.json has rounds of 1.9 s, and the docs need at least 2 s; run: ", done.stderr)
+        self.assertEqual((self.page.read_text(), self.readme.read_text()), before)
+
+        self.page.write_text(before[0].replace(COMMAND, short))
+        done = self.dev("--readme", self.readme)
+        self.assertEqual((done.returncode, done.stdout), (1, ""), done)
+        self.assertIn("benchmarks.md has rounds of 1.9 s", done.stderr)
 
     def test_a_lesser_figure_is_shown_only_where_belfry_is_behind(self):
         self.docs(MACHINE, *({**run("fanout-1", system, 77), "client_cpu_s": 2.0 if system == "belfry" else 1.0}
@@ -107,13 +130,14 @@ class Docs(unittest.TestCase):
         self.assertNotIn("server CPU", tables)
 
     def test_without_a_run_the_readme_follows_the_page(self):
-        results = {store: [{"publishes_per_s": 1e5 * number}]
-                   for number, store in enumerate(bench_replay_stores.STORES, 1)}
-        page = bench_report.markdown(*bench_replay_stores.table({"single": {}, "store": results}))
+        stores = bench_replay_stores.stores_with({peer: LABELS[peer] for peer in ("redis", "valkey")})
+        results = {store: [{"publishes_per_s": 2e5 * number}] for number, store in enumerate(stores, 1)}
+        page = bench_report.markdown(*bench_replay_stores.table({"single": {}, "store": results}, stores))
         self.page.write_text(page)
         done = self.dev("--readme", self.readme)
         self.assertEqual((done.returncode, done.stdout, done.stderr), (0, f"{self.readme}\n", ""), done)
-        self.assertEqual(self.headline()[2], ["100 k", "300 k", "600 k (JetStream, not synced)"])
+        # The stores that do not sync are faster, and do not count.
+        self.assertEqual(self.headline()[2], ["200 k", "800 k (Valkey 9.1)", "0.25"])
         self.assertEqual(self.page.read_text(), page)
 
     def test_another_directory_leaves_the_readme_of_the_project_alone(self):
@@ -146,7 +170,7 @@ class Docs(unittest.TestCase):
 class Plots(unittest.TestCase):
     def test_a_system_that_lost_something_has_no_point(self):
         runs = {"rate-1000": {"belfry": [run("", "", 5)], "redis": [run("", "", 5, lost=1)], "nats": []}}
-        lines = bench_docs.lines_of(runs, (SCENARIOS["rate-1000"],), "rate", "p50_us")
+        lines = bench_docs.lines_of(runs, LABELS, (SCENARIOS["rate-1000"],), "rate", "p50_us")
         self.assertEqual([(line.name, line.points) for line in lines], [("Belfry", [(1000, 5)])])
 
     def test_ticks_enclose_the_values(self):
@@ -160,7 +184,7 @@ class Plots(unittest.TestCase):
             parts = [int(colour[at:at + 2], 16) / 255 for at in (1, 3, 5)]
             red, green, blue = (((part + 0.055) / 1.055) ** 2.4 for part in parts)
             return 0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05
-        for colour in (bench_plots.TEXT, *bench_plots.COLOURS.values()):
+        for colour in (bench_plots.TEXT, *bench_plots.COLOURS.values(), *bench_plots.MORE_COLOURS):
             self.assertGreater(light("#ffffff") / light(colour), 4, colour)
             self.assertGreater(light(colour) / light("#0d1117"), 4, colour)
 

@@ -14,6 +14,7 @@ from processes import BIN, PATIENCE, ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
 import bench_replay_stores as stores  # noqa: E402
+from bench_peers import labels_of, redis_peers  # noqa: E402
 
 BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py"), "replay"]
 
@@ -37,12 +38,14 @@ class Replay(unittest.TestCase):
         self.assertEqual(list(self.folder.iterdir()), [])
         machine, *rest = [json.loads(line) for line in done.stdout.splitlines()]
         self.assertNotIn("--dir", machine["command"])
-        self.assertEqual(list(machine["servers"]), ["belfry", "redis-always", "redis-everysec", "jetstream"])
+        streams = [f"{peer}-{fsync}" for fsync in ("always", "everysec") for peer in redis_peers()]
+        self.assertEqual(list(machine["servers"]), ["belfry", *streams, "jetstream"])
         for server in machine["servers"].values():
             self.assertTrue(gone(server["pid"]), server)
         runs = [line for line in rest if line["type"] == "run"]
         self.assertEqual([(run["scenario"], run.get("store")) for run in runs],
-                         [(scenario, store) for scenario in stores.SCENARIOS for store in stores.STORES]
+                         [(scenario, store) for scenario in stores.SCENARIOS
+                          for store in stores.stores_with(labels_of(redis_peers()))]
                          + [(scenario, None) for scenario in stores.ALONE])
         for run in runs:
             if run["scenario"] not in stores.SCENARIOS:
@@ -56,8 +59,8 @@ class Replay(unittest.TestCase):
         self.assertGreater(by_store["rocksdb"]["per_batch"], 1)
         self.assertGreaterEqual(by_store["rocksdb"]["per_write"], by_store["rocksdb"]["per_batch"])
         figures = [line for line in rest if line["type"] == "figure"]
-        # Four ratios; behind and restart; idle before and after a restart.
-        self.assertEqual(len(figures), 4 + 2 + 2)
+        # Six ratios; behind and restart; idle before and after a restart.
+        self.assertEqual(len(figures), 6 + 2 + 2)
 
     def test_the_tables(self):
         for form in ([], ["--markdown"]):
@@ -87,21 +90,28 @@ class Replay(unittest.TestCase):
 
 
 class Ratios(unittest.TestCase):
+    STORES = stores.stores_with({"redis": "Redis 7.0", "valkey": "Valkey 9.1"})
+
     def results(self, **rates):
         def result(rate):
             return {"publishes_per_s": rate, "read_per_s": rate, "delivered": 1000, "expected": 1000, "failed": 0,
-                    "unknown": 0, "gaps": 0, "read_broker_cpu_s": 0.5}
-        return {name: [result(rates.get(name.replace("-", "_"), 100))] for name in stores.STORES}
+                    "unknown": 0, "gaps": 0, "read_broker_cpu_s": 0.5, "p50_us": 1e6 / rate}
+        return {name: [result(rates.get(name.replace("-", "_"), 100))] for name in self.STORES}
 
     def test_the_better_of_the_peers_counts(self):
-        found = list(stores.ratios(self.results(belfry_sync=150, rocksdb=200, redis_everysec=300)))
-        self.assertEqual([figure.measured for figure in found], [0.75, 1.5, 1 / 3, 0.5])
+        results = self.results(belfry_sync=150, rocksdb=200, valkey_always=125, redis_everysec=300)
+        found = list(stores.ratios("store", results, self.STORES))
+        self.assertEqual([(figure.measured, figure.peer.name) for figure in found],
+                         [(0.75, "rocksdb"), (1.2, "valkey-always"), (1 / 3, "redis-everysec"),
+                          (0.5, "redis-everysec")])
+        _, lines = stores.figure_table(stores.ratios("single", results, self.STORES))
+        self.assertEqual([line[1:] for line in lines], [["0.833", "Valkey 9.1 always"], ["3.00", "Redis 7.0 everysec"]])
         self.assertEqual(stores.METRICS["read_per_core"].value(self.results()["belfry-sync"][0]), 2000)
 
     def test_who_loses_messages_has_no_ratio(self):
         results = self.results()
         results["belfry-sync"][0]["delivered"] -= 1
-        found = list(stores.ratios(results))
+        found = list(stores.ratios("store", results, self.STORES))
         self.assertEqual([figure.measured for figure in found], [None, None, 1, None])
         self.assertEqual(stores.figure_table(found)[1][0][1], "–")
 

@@ -9,6 +9,7 @@ from processes import ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
 import bench_state  # noqa: E402
+from bench_peers import redis_peers  # noqa: E402
 
 
 class State(BenchCase):
@@ -17,7 +18,7 @@ class State(BenchCase):
         runs = [run for run in found if run["type"] == "run"]
         self.assertEqual([(run["scenario"], run["system"]) for run in runs], [
             *((scenario, system) for scenario in ("memory", "disk", "expiring", "cold")
-              for system in bench_state.LABELS),
+              for system in ("belfry", "plain", *redis_peers())),
             *((scenario, "belfry")
               for scenario in ("snapshot", "get-memory", "get-disk", "get-cold", "size-memory", "size-disk")),
             ("idle", "belfry"), ("idle", "plain")])

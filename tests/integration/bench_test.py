@@ -18,13 +18,16 @@ from processes import BIN, PATIENCE, ROOT
 sys.path.insert(0, str(ROOT / "tools"))
 import bench as bench_main  # noqa: E402
 import bench_idle  # noqa: E402
+import bench_peers  # noqa: E402
 import bench_report  # noqa: E402
 import bench_revision  # noqa: E402
 import bench_servers  # noqa: E402
-from bench_scenarios import BEHIND_US, LABELS, METRICS, RATES, SCENARIOS, TUNED, USUAL  # noqa: E402
+from bench_scenarios import BEHIND_US, LABELS, METRICS, PLAIN, RATES, SCENARIOS, TUNED, USUAL  # noqa: E402
 from programs import Trouble  # noqa: E402
 
 SYSTEMS = ["belfry", "redis", "nats"]
+# With each Redis and Valkey of this machine.
+INSTALLED = list(bench_peers.with_redis_peers(LABELS))
 BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py"), "--bin", str(BIN)]
 
 
@@ -49,7 +52,7 @@ class SideBySide(unittest.TestCase):
         lines = [json.loads(line) for line in done.stdout.splitlines()]
         machine, *rest = lines
         self.assertEqual(machine["type"], "machine")
-        self.assertEqual(list(machine["servers"]), [*SYSTEMS, TUNED])
+        self.assertEqual(list(machine["servers"]), [*INSTALLED, TUNED])
         for server in machine["servers"].values():
             self.assertTrue(server["version"] and server["address"].startswith("127.0.0.1:"), server)
             self.assertTrue(gone(server["pid"]), server)
@@ -57,7 +60,7 @@ class SideBySide(unittest.TestCase):
         runs = [line for line in rest if line["type"] == "run"]
         self.assertEqual([(run["scenario"], run["system"]) for run in runs],
                          [(scenario.name, system) for scenario in USUAL
-                          for system in ([*SYSTEMS, TUNED] if scenario.subscribers else SYSTEMS)])
+                          for system in ([*INSTALLED, TUNED] if scenario.subscribers else INSTALLED)])
         for run in runs:
             if run["scenario"] == "result":
                 self.assertGreater(run["p50_us"], 0, run)
@@ -72,8 +75,9 @@ class SideBySide(unittest.TestCase):
                          [(scenario.name, metric) for scenario in USUAL for metric in scenario.metrics])
         for each in summaries:
             # On a busy machine nothing may arrive within so short a time.
-            theirs = any(each[peer] and each[peer]["median"] for peer in SYSTEMS[1:])
+            theirs = any(each[peer] and each[peer]["median"] for peer in INSTALLED[1:])
             self.assertEqual(each["ratio"] is not None, bool(each["belfry"] and theirs), each)
+            self.assertEqual(each["ratio"], each["ratios"].get(each["best_peer"]), each)
 
     def test_scenarios_that_are_asked_for(self):
         names = ["fanout-1000", "topics-1000", "fanin-50", "size-16", "size-16384", "rate-1000", "idle"]
@@ -81,7 +85,7 @@ class SideBySide(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         runs = [line for line in map(json.loads, done.stdout.splitlines()) if line["type"] == "run"]
         self.assertEqual([(run["scenario"], run["system"]) for run in runs],
-                         [(name, system) for name in names for system in SYSTEMS])
+                         [(name, system) for name in names for system in INSTALLED])
         for run in runs:
             self.assertFalse(bench_report.flaws(run), run)
             self.assertIsNotNone(run["broker_cpu_s"], run)
@@ -107,8 +111,8 @@ class SideBySide(unittest.TestCase):
 
     def test_without_git_the_revision_is_unknown(self):
         with tempfile.TemporaryDirectory() as path:
-            for name in ("redis-server", "nats-server"):
-                os.symlink(bench_servers.find(name), f"{path}/{name}")
+            os.symlink(bench_servers.redis_program(), f"{path}/redis-server")
+            os.symlink(bench_servers.find("nats-server"), f"{path}/nats-server")
             done = bench("fanout-1", "--rounds", "1", "--seconds", "0.5", "--json", path=path)
         self.assertEqual(done.returncode, 0, done.stderr)
         machine = json.loads(done.stdout.splitlines()[0])
@@ -242,15 +246,56 @@ class RedisDoor(unittest.TestCase):
                               timeout=4 * PATIENCE, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         runs = [line for line in map(json.loads, done.stdout.splitlines()) if line["type"] == "run"]
-        self.assertEqual([run["system"] for run in runs], ["belfry", "redis"])
+        self.assertEqual([run["system"] for run in runs], ["belfry", *bench_peers.redis_peers()])
         for run in runs:
             self.assertGreater(run["publishes_per_s"], 0, run)
             self.assertGreaterEqual(run["p99_us"], run["p50_us"], run)
 
 
+class Peers(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+
+    def install(self, product, version, name="redis-server"):
+        """A folder with a server that only prints its version. Valkey has its link."""
+        folder = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        (folder / name).write_text(f"#!/bin/sh\necho '{product} v={version} sha=00000000:0 malloc=jemalloc-5.3.0'\n")
+        (folder / name).chmod(0o755)
+        if name == "valkey-server":
+            (folder / "redis-server").symlink_to(name)
+        return str(folder)
+
+    def found(self, *folders):
+        return list(bench_peers.labels_of(bench_peers.peers_in(folders)).items())
+
+    def test_each_version_runs_once_in_any_order(self):
+        old, again, new = (self.install("Redis server", version) for version in ("7.0.15", "7.0.15", "8.8.0"))
+        valkey = self.install("Valkey server", "9.1.0", "valkey-server")
+        self.assertEqual(self.found(old, "/nonexistent", again, valkey, new),
+                         [("redis", "Redis 7.0"), ("newer-redis", "Redis 8.8"), ("valkey", "Valkey 9.1")])
+        self.assertEqual(self.found(valkey, new, old, again),
+                         [("redis", "Redis 8.8"), ("redis-7.0.15", "Redis 7.0"), ("valkey", "Valkey 9.1")])
+
+    def test_the_link_of_valkey_is_not_redis(self):
+        for printed in ("Valkey server", "Server", "Redis server"):
+            self.assertEqual(self.found(self.install(printed, "7.2.5", "valkey-server")), [("valkey", "Valkey 7.2")])
+
+    def test_versions_are_numbers_and_labels_differ(self):
+        folders = [self.install("Redis server", version) for version in ("8.9.0", "8.9.1", "8.10.0")]
+        self.assertEqual(self.found(*folders),
+                         [("redis", "Redis 8.9.0"), ("redis-8.9.1", "Redis 8.9.1"), ("newer-redis", "Redis 8.10")])
+
+    def test_a_broken_server_is_told(self):
+        with self.assertRaisesRegex(Trouble, "/redis-server --version prints no version; "):
+            self.found(self.install("Redis server", ""))
+
+
 class Rates(unittest.TestCase):
     def test_who_does_not_keep_up_is_asked_no_more(self):
         measuring = bench_main.Bench(bench_main.parse_options(["rates", "--rounds", "3", "--json"]), None)
+        measuring.systems = SYSTEMS
         late_from = {"belfry": 10_000, "redis": 2500, "nats": 1000}
         last = {"belfry": 16_000, "redis": 4000, "nats": 1600}
 
@@ -308,10 +353,23 @@ class Report(unittest.TestCase):
         self.assertAlmostEqual(row.ratio, 2.0)
         self.assertEqual(row.ratios, {"redis": 100 / 95, "nats": 2.0})
         measured = [(SCENARIOS["fanout-1"], {"belfry": [result(6)], "redis": [result(2)], "nats": [result(3)]})]
-        for each_peer, names, ratios in ((False, ["Belfry / best peer"], ["2.00"]),
+        for each_peer, names, ratios in ((False, ["best peer", "Belfry / best peer"], ["NATS", "2.00"]),
                                          (True, ["Belfry / Redis", "Belfry / NATS"], ["3.00", "2.00"])):
             header, lines = bench_report.table(measured, SYSTEMS, LABELS, each_peer)
             self.assertEqual((header[5:], lines[0][5:]), (names, ratios))
+
+    def test_each_row_has_its_own_best_peer(self):
+        results = {"belfry": [result(600)], "redis": [result(200, cpu=2.0)], "newer-redis": [result(100, cpu=0.1)],
+                   "valkey": [result(300, lost=1)], "nats": []}
+        rate, cpu, _ = map(json.loads, bench_report.summaries(SCENARIOS["fanout-1"], results, list(results)))
+        self.assertEqual((rate["best_peer"], rate["ratio"], cpu["best_peer"]), ("redis", 3.0, "newer-redis"))
+
+    def test_plain_messages_compete_with_no_peer(self):
+        results = {"belfry": [result(600)], PLAIN: [result(1200)], "redis": [result(200)], "valkey": [result(300)]}
+        labels = {system: system for system in results}
+        header, lines = bench_report.table([(SCENARIOS["fanout-1"], results)], list(results), labels)
+        self.assertEqual(list(zip(header, lines[0]))[6:],
+                         [("belfry / plain", "0.50"), ("best peer", "valkey"), ("belfry / best peer", "2.00")])
 
     def test_who_loses_messages_is_not_fast(self):
         fast_but_lossy = [result(900), result(900, lost=1)]
