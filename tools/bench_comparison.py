@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Shared by the benchmarks that compare a few systems: each scenario in alternating rounds, then a table."""
 import json
+import math
 import pathlib
 import sys
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Hashable, Iterable
 from typing import Any
 
 import bench_report
@@ -12,6 +13,34 @@ from bench_peers import redis_peers, with_redis_peers
 from bench_scenarios import METRICS, Result, Scenario
 from bench_servers import Servers
 from programs import Trouble
+
+
+# A run that was too short is repeated with messages for this many times the wanted seconds, since rates vary.
+MARGIN = 1.25
+GROWTH_MAX = 10  # in one step
+TRIES = 5
+
+
+class Counts:
+    """For loads that end after a number of messages: finds a number with which a run lasts long enough, and remembers
+    it for the next round. Confined to the main thread."""
+
+    def __init__(self, seconds: float) -> None:
+        self.seconds = seconds
+        self.known: dict[Hashable, int] = {}
+
+    def run(self, key: Hashable, least: int, load: Callable[[int], Result],
+            lasted: Callable[[Result], float]) -> Result:
+        """The first result of load(messages) that lasted for the seconds, or that has a flaw."""
+        for _ in range(TRIES):
+            messages = self.known.get(key, least)
+            result = load(messages)
+            seconds = lasted(result)
+            if seconds >= self.seconds or bench_report.flaws(result):
+                return result
+            wanted = MARGIN * self.seconds
+            self.known[key] = math.ceil(messages * wanted / max(seconds, wanted / GROWTH_MAX))
+        raise Trouble(f"a run with {messages:,} messages still lasted less than {self.seconds:g} s")
 
 
 class Comparison:

@@ -16,8 +16,8 @@ from programs import answer_of
 PROGRAMS = ("belfryd", "belfry_groups_bench")
 RUN_PATIENCE_SECONDS = 240
 LABELS = {"belfry": "Belfry", "redis": "Redis", "nats": "JetStream", "rabbitmq": "RabbitMQ"}
-# Stored first, for each second of the measurement: about what the system consumes.
-BACKLOG = {"belfry": 800_000, "redis": 500_000, "nats": 100_000, "rabbitmq": 50_000}
+# Stored first, for each second of the measurement: more than the system consumes.
+BACKLOG = {"belfry": 800_000, "redis": 500_000, "nats": 150_000, "rabbitmq": 150_000}
 COST = ("deliveries_per_s", "server_cpu_us")
 
 SCENARIOS = {each.name: each for each in (

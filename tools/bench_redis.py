@@ -8,7 +8,7 @@ import socket
 
 import bench_report
 from bench_common import add_seconds, bench_parser, raise_open_files, read_options
-from bench_comparison import ComparisonAndMore, compare
+from bench_comparison import ComparisonAndMore, Counts, compare
 from bench_idle import resident_bytes
 from bench_peers import peer_versions, redis_peers
 from bench_scenarios import FAST, PAYLOAD_BYTES, Scenario
@@ -28,7 +28,7 @@ SCENARIOS = {each.name: each for each in (
     # Last, because redis-server stays slow after the patterns have gone.
     Scenario("patterns", "1 → 1, pipelined, with 5,000 patterns of other clients", 1, None, FAST),
 )}
-# For each second of --seconds: about as many as it makes.
+# For each second of --seconds, at least.
 BENCHMARK_PUBLISHES = 500_000
 MEMORY = "memory"
 PATTERNS = 5000
@@ -71,25 +71,28 @@ class RedisBench(ComparisonAndMore):
     def __init__(self, options, servers, folder):
         super().__init__(options, servers, folder)
         self.about = f"; {peer_versions()}"
+        self.counts = Counts(options.seconds)
 
     def start(self):
         return {"belfry": self.servers.belfry_as_redis(self.options.bin),
                 **{peer: self.servers.redis(peer) for peer in redis_peers()}}
 
-    def run_redis_benchmark(self, server, scenario):
+    def run_redis_benchmark(self, server, scenario, publishes):
         """It ends after so many publishes, not after a time."""
         host, port = server.address.split(":")
         words = [find("redis-benchmark"), "-h", host, "-p", port, "-c", scenario.publishers, "-P", 16, "-n",
-                 int(self.options.seconds * BENCHMARK_PUBLISHES), "--csv", "publish", "bench", "x" * scenario.size]
+                 publishes, "--csv", "publish", "bench", "x" * scenario.size]
         output = output_of("redis-benchmark", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS)
         found, = csv.DictReader(output.splitlines())
         return {"publishes_per_s": float(found["rps"]), "p50_us": float(found["p50_latency_ms"]) * 1e3,
-                "p99_us": float(found["p99_latency_ms"]) * 1e3}
+                "p99_us": float(found["p99_latency_ms"]) * 1e3, "seconds": publishes / float(found["rps"])}
 
     def run(self, system, scenario):
         server = self.found[system]
         if scenario.name == "redis-benchmark":
-            return self.run_redis_benchmark(server, scenario)
+            return self.counts.run(system, int(self.options.seconds * BENCHMARK_PUBLISHES),
+                                   lambda publishes: self.run_redis_benchmark(server, scenario, publishes),
+                                   lambda result: result["seconds"])
         words = [self.options.bin / "belfry_peer_bench", "redis", "--raw", "--server", server.address, "--server-pid",
                  server.pid, "--size", PAYLOAD_BYTES, "--subscribers", scenario.subscribers, "--seconds",
                  self.options.seconds, "--warmup", min(1.0, self.options.seconds / 5)]

@@ -9,6 +9,7 @@ import pathlib
 import platform
 import re
 import shlex
+import shutil
 import sys
 import urllib.request
 
@@ -18,12 +19,14 @@ import bench_report
 import bench_revision
 from bench_common import (bench_parser, check_programs, cpu_model, first_line, number, read_options, run_with_servers,
                           server_version)
-from bench_comparison import Comparison
+from bench_comparison import Comparison, Counts
 from bench_peers import labels_of, peer_versions, redis_peers
+from bench_scenarios import ROUND_SECONDS
 from programs import answer_of
 
 PROGRAMS = ("belfryd", "belfry_peer_bench", "rocks_bench")
 PAYLOAD_BYTES = 128
+MESSAGES = 500_000
 RUN_PATIENCE_SECONDS = 1800
 IN_MEMORY = ("tmpfs", "ramfs")
 COUNTERS = ("commits_total", "messages_total", "syncs_total")
@@ -38,8 +41,12 @@ Examples:
   ./dev bench replay
   ./dev bench replay store --rounds 3 --messages 100000
   ./dev bench replay --full""", PROGRAMS)
-    parser.add_argument("--messages", type=number(int, 1, 10**9), default=500_000, metavar="N",
-                        help="messages in each run of store; single has 0.2 %% of that (500000)")
+    parser.add_argument("--messages", type=number(int, 1, 10**9), metavar="N",
+                        help=f"messages in each run of store; single has 0.2 %% of that ({MESSAGES}, or more if "
+                             "--seconds needs them)")
+    parser.add_argument("--seconds", type=number(float, 0.1, 3600), metavar="S",
+                        help="store and single get more messages until writing and reading each last this long "
+                             f"({ROUND_SECONDS}; with --messages: any time)")
     parser.add_argument("--publishers", type=number(int, 1, 1000), default=4, metavar="N",
                         help="publishing connections in store (4)")
     parser.add_argument("--readers", type=number(int, 1, 1000), default=1, metavar="N",
@@ -55,6 +62,8 @@ Examples:
     parser.add_argument("--dir", type=pathlib.Path, metavar="DIR", default="/var/tmp",
                         help="a directory on the disk to measure (/var/tmp); its new files are removed afterwards")
     options = read_options(parser, names, arguments)
+    options.seconds = options.seconds or (0 if options.messages else ROUND_SECONDS)
+    options.messages = options.messages or MESSAGES
     tenth = 1 if options.full else 10
     options.behind = options.behind or 10_000_000 // tenth
     options.log_bytes = options.log_bytes or 2**30 // tenth
@@ -79,6 +88,12 @@ def command(arguments):
     return shlex.join(words)
 
 
+def lasted(result):
+    """The seconds of a run's writing, or of its reading if that was shorter."""
+    writing = result.get("publish_seconds", result["seconds"])
+    return min(writing, result["read_seconds"]) if result["expected"] else writing
+
+
 class ReplayBench(Comparison):
     """Its load may be called from other threads."""
     kind = "replay"
@@ -94,6 +109,7 @@ class ReplayBench(Comparison):
         self.running = {}
         self.batches = (1, 1)  # messages in a row, and in a write, of Belfry's last run
         self.runs = 0
+        self.counts = Counts(options.seconds)
 
     def say(self, text):
         print(text, file=sys.stderr, flush=True)
@@ -130,8 +146,10 @@ class ReplayBench(Comparison):
         return {**FLAWLESS, **result, "published": messages, "per_batch": per_batch, "per_write": per_write}
 
     def run(self, name, scenario):
-        store = self.stores[name]
-        messages = max(1, int(self.options.messages * scenario.fraction))
+        return self.counts.run((name, scenario.name), max(1, int(self.options.messages * scenario.fraction)),
+                               lambda messages: self.run_with(self.stores[name], scenario, messages), lasted)
+
+    def run_with(self, store, scenario, messages):
         if store.protocol is None:
             return self.straight(scenario, messages)
         server = self.running[store.server]
@@ -145,6 +163,11 @@ class ReplayBench(Comparison):
             rows, stored, writes = (new - old for new, old in zip(self.store_metrics(server, *COUNTERS), before))
             self.batches = (max(1, round(stored / max(1, rows))), max(1, round(stored / max(1, writes))))
         self.servers.check()
+        if several:
+            # Its messages would fill the memory, and its compactions would slow down the other stores.
+            self.servers.kill(server)
+            shutil.rmtree(self.folder / store.server)
+            self.running[store.server] = self.start_server(store)
         return result
 
     def progress(self, _, result):

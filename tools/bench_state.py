@@ -10,12 +10,12 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from bench_common import add_seconds, bench_parser, read_options
-from bench_comparison import Comparison, compare
+from bench_comparison import Comparison, Counts, compare
 from bench_idle import resident_bytes
 from bench_peers import peer_versions, redis_peers
 from bench_report import Results
 from bench_scenarios import PAYLOAD_BYTES, Result, Scenario
-from bench_servers import find
+from bench_servers import Servers, find
 from programs import answer_of
 
 PROGRAMS = ("belfryd", "belfry_peer_bench")
@@ -23,7 +23,7 @@ RUN_PATIENCE_SECONDS = 300
 LABELS = {"belfry": "Belfry", "plain": "Belfry, plain messages", "redis": "Redis"}
 KEYS = 100_000
 GET_BATCH = 1000
-# Of --seconds.
+# Of --seconds, at least.
 CHANGES_PER_SECOND = 100_000
 # Of --seconds: how many keys get-cold and the sizes have. The journal on disk holds about 170,000 recent values.
 MANY_PER_SECOND = 400_000
@@ -32,6 +32,7 @@ COLD_KEYS = 300_000
 TTL = ("--ttl", "1h")
 METRICS = ("publishes_per_s", "change_cpu_us", "p50_us", "p99_us")
 READS = ("read_per_s", "read_per_core")
+REWRITES = ("memory", "disk", "expiring")
 PLACES = {"memory": "in memory", "disk": "on disk"}
 
 SCENARIOS = {each.name: each for each in (
@@ -81,6 +82,10 @@ class StateBench(Comparison):
     each_redis = True
     servers_of: dict[str, Any] = {}  # by system, for one scenario
     turn = 0
+
+    def __init__(self, options: Any, servers: Servers, folder: pathlib.Path) -> None:
+        super().__init__(options, servers, folder)
+        self.counts = Counts(options.seconds)
 
     def systems_of(self, scenario: Scenario) -> Iterable[str]:
         if scenario.metrics == METRICS:
@@ -144,7 +149,7 @@ class StateBench(Comparison):
             return self.idle(system)
         keys = KEYS
         # All rounds change the same values. Other scenarios need a new topic.
-        self.turn += scenario.name not in ("memory", "disk", "expiring")
+        self.turn += scenario.name not in REWRITES
         if scenario.name == "cold":
             # Each key is set, and then changed.
             keys = min(COLD_KEYS, many)
@@ -157,7 +162,13 @@ class StateBench(Comparison):
         if scenario.name == "expiring" and system == "belfry":
             more += TTL
         readers = scenario.subscribers
-        found = self.load(self.servers_of[system], system, replay, keys if readers else changes, *more, readers=readers)
+
+        def load(messages: int) -> Result:
+            return self.load(self.servers_of[system], system, replay, messages, *more, readers=readers)
+        if scenario.name in REWRITES:
+            found = self.counts.run((scenario.name, system), changes, load, lambda result: result["publish_seconds"])
+        else:
+            found = load(keys if readers else changes)
         read_cpu = found["read_broker_cpu_s"]
         return {**found, "ms": found["read_seconds"] * 1000,
                 "change_cpu_us": found["publish_broker_cpu_s"] * 1e6 / max(1, found["published"]),

@@ -13,6 +13,7 @@ from bench_test import gone
 from processes import BIN, PATIENCE, ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
+import bench_replay  # noqa: E402
 import bench_replay_stores as stores  # noqa: E402
 from bench_peers import labels_of, redis_peers  # noqa: E402
 
@@ -70,6 +71,12 @@ class Replay(unittest.TestCase):
                          "publish latency p99", "restart after a kill"):
                 self.assertIn(word, done.stdout)
             self.assertEqual("| --- |" in done.stdout, bool(form))
+
+    def test_rounds_last_two_seconds_unless_the_messages_are_given(self):
+        for words, wanted in (([], (500_000, 2)), (["--messages", "10"], (10, 0)),
+                              (["--messages", "10", "--seconds", "3"], (10, 3))):
+            options = bench_replay.parse_options(words)
+            self.assertEqual((options.messages, options.seconds), wanted)
 
     def test_wrong_use_is_told(self):
         for words, text in ((["rate"], "unknown scenario 'rate'; use one of store, single"),

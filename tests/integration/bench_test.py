@@ -17,6 +17,7 @@ from processes import BIN, PATIENCE, ROOT
 
 sys.path.insert(0, str(ROOT / "tools"))
 import bench as bench_main  # noqa: E402
+import bench_comparison  # noqa: E402
 import bench_idle  # noqa: E402
 import bench_peers  # noqa: E402
 import bench_report  # noqa: E402
@@ -290,6 +291,29 @@ class Peers(unittest.TestCase):
     def test_a_broken_server_is_told(self):
         with self.assertRaisesRegex(Trouble, "/redis-server --version prints no version; "):
             self.found(self.install("Redis server", ""))
+
+
+class Counts(unittest.TestCase):
+    def setUp(self):
+        self.counts = bench_comparison.Counts(2)
+        self.tried = []
+
+    def run_at(self, rate, **more):
+        def load(messages):
+            self.tried.append(messages)
+            return {"seconds": messages / rate, **more}
+        return self.counts.run(rate, 100, load, lambda found: found["seconds"])["seconds"]
+
+    def test_a_short_run_is_repeated_with_more_messages_which_the_next_round_keeps(self):
+        self.assertEqual([self.run_at(1000), self.run_at(10), self.run_at(1000)], [2.5, 10, 2.5])
+        self.assertEqual(self.tried, [100, 1000, 2500, 100, 2500])
+
+    def test_a_flaw_is_not_repeated_away(self):
+        self.assertEqual(self.run_at(1000, failed=1), 0.1)
+
+    def test_a_load_that_takes_no_time_is_told(self):
+        with self.assertRaisesRegex(Trouble, "1,000,000 messages still lasted less than 2 s"):
+            self.run_at(float("inf"))
 
 
 class Rates(unittest.TestCase):
