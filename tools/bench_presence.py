@@ -18,6 +18,7 @@ MEMBERS = ("join_ms", "idle_percent")
 SCENARIOS = {each.name: each for each in (
     Scenario("memory", "10,000 members on 20 servers, in memory", 1, None, MEMBERS),
     Scenario("disk", "the same, synced to disk", 1, None, MEMBERS),
+    Scenario("memory-100", "members on 100 servers, in memory", 1, None, MEMBERS, words=("--servers", "100")),
     Scenario("requests", "request-reply, one at a time", 1, None, ("p50_us", "p99_us")),
 )}
 
@@ -58,8 +59,8 @@ class PresenceBench(Comparison):
     def run(self, system: str, scenario: Scenario) -> Result:
         server = self.start(system, scenario)
         words = [self.options.bin / "belfry_presence_bench", "requests" if scenario.name == "requests" else "members",
-                 protocol_of(system), "--server", server.address, "--server-pid", server.pid, "--topic", scenario.name,
-                 "--seconds", self.options.seconds]
+                 protocol_of(system), "--server", server.address, "--server-pid", server.pid,
+                 "--topic", scenario.name.partition("-")[0], "--seconds", self.options.seconds, *scenario.words]
         found: Result = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
                                   f"the load on {self.labels[system]}")
         self.servers.check()

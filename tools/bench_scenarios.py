@@ -27,8 +27,8 @@ class Metric(NamedTuple):
 
 class Scenario(NamedTuple):
     """`rate`: messages a second, None: as fast as the window allows. `metrics`: names of METRICS, in order.
-    `idle`: nothing is published, and the subscribers are as many as the machine allows. `words`: for a load
-    without subscribers."""
+    `idle`: nothing is published, and the subscribers are as many as the machine allows. `words`: arguments of a
+    load that the other fields do not describe."""
     name: str
     about: str
     subscribers: int

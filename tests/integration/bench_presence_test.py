@@ -19,7 +19,7 @@ class Presence(BenchCase):
             self.assertEqual(machine["peers"][name]["version"], peer.version)
         runs = {(run["scenario"], run["system"]): run for run in found if run["type"] == "run"}
         for system in ("belfry", *redis_peers()):
-            for scenario in ("memory", "disk"):
+            for scenario in ("memory", "disk", "memory-100"):
                 self.assertLessEqual({"ms", "idle_percent"}, set(runs[scenario, system]))
         for system in ("belfry", "nats"):
             self.assertGreater(runs["requests", system]["requests"], 0)
