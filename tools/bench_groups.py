@@ -2,21 +2,23 @@
 """Compares consumer groups with the streams of each Redis and Valkey on the PATH, JetStream work queues and RabbitMQ
 quorum queues. All of them store messages on disk, and none waits for a sync after an acknowledgement. Runs on this
 machine, on loopback, in alternating rounds."""
+import pathlib
 import shutil
 from collections.abc import Iterable, Sequence
+from operator import itemgetter
 from typing import Any
 
 from bench_common import add_seconds, bench_parser, read_options, server_version
-from bench_comparison import Comparison, compare
+from bench_comparison import Comparison, Counts, compare
 from bench_peers import peer_versions, protocol_of, redis_peers
 from bench_scenarios import Result, Scenario
-from bench_servers import RABBITMQ
+from bench_servers import RABBITMQ, Servers
 from programs import answer_of
 
 PROGRAMS = ("belfryd", "belfry_groups_bench")
 RUN_PATIENCE_SECONDS = 240
 LABELS = {"belfry": "Belfry", "redis": "Redis", "nats": "JetStream", "rabbitmq": "RabbitMQ"}
-# Stored first, for each second of the measurement: more than the system consumes.
+# Stored first, for each second of the measurement; more if the system consumes them sooner.
 BACKLOG = {"belfry": 800_000, "redis": 500_000, "nats": 150_000, "rabbitmq": 150_000}
 COST = ("deliveries_per_s", "server_cpu_us")
 
@@ -42,6 +44,10 @@ class GroupsBench(Comparison):
     programs = PROGRAMS
     each_redis = True
 
+    def __init__(self, options: Any, servers: Servers, folder: pathlib.Path) -> None:
+        super().__init__(options, servers, folder)
+        self.counts = Counts(options.seconds)
+
     def systems_of(self, scenario: Scenario) -> Iterable[str]:
         if scenario.name != "work":
             return ["belfry"]
@@ -60,11 +66,17 @@ class GroupsBench(Comparison):
         return self.servers.belfry(system, self.options.bin, ["--config", configuration, "--set", "listen.peer="])
 
     def run(self, system: str, scenario: Scenario) -> Result:
+        backlog = round(BACKLOG[protocol_of(system)] * self.options.seconds)
+        if scenario.name != "work":
+            return self.load(system, scenario, backlog)
+        return self.counts.run(system, backlog, lambda messages: self.load(system, scenario, messages),
+                               itemgetter("seconds"))
+
+    def load(self, system: str, scenario: Scenario, messages: int) -> Result:
         server = self.start(system)
-        protocol = protocol_of(system)
-        words = [self.options.bin / "belfry_groups_bench", scenario.name.partition("-")[0], protocol,
+        words = [self.options.bin / "belfry_groups_bench", scenario.name.partition("-")[0], protocol_of(system),
                  "--server", server.address, "--server-pid", server.pid, "--seconds", self.options.seconds,
-                 "--messages", round(BACKLOG[protocol] * self.options.seconds), "--topics", scenario.topics]
+                 "--messages", messages, "--topics", scenario.topics]
         found: Result = answer_of(f"load-{system}", words, self.folder, self.options.seconds + RUN_PATIENCE_SECONDS,
                                   f"the load on {self.labels[system]}")
         self.servers.check()

@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import time
 from collections.abc import Iterable, Sequence
+from operator import itemgetter
 from typing import Any
 
 from bench_common import add_seconds, bench_parser, read_options
@@ -166,7 +167,7 @@ class StateBench(Comparison):
         def load(messages: int) -> Result:
             return self.load(self.servers_of[system], system, replay, messages, *more, readers=readers)
         if scenario.name in REWRITES:
-            found = self.counts.run((scenario.name, system), changes, load, lambda result: result["publish_seconds"])
+            found = self.counts.run((scenario.name, system), changes, load, itemgetter("publish_seconds"))
         else:
             found = load(keys if readers else changes)
         read_cpu = found["read_broker_cpu_s"]
