@@ -64,7 +64,7 @@ other benchmarks, each with its own --help:
   redis        the Redis listener, compared with redis-server
   node         the Node.js client, compared with ioredis and nats.js
   python       the Python client and its layer for Django Channels, compared with redis.asyncio and channels_redis
-  socketio     the Socket.IO adapter, compared with the Redis adapter
+  socketio     the Socket.IO adapter, compared with the Redis adapter and the Redis Streams adapter
   state        the key-value store, compared with Redis
   presence     presence, compared with Redis; request-reply, compared with NATS
   groups       consumer groups, compared with Redis Streams, JetStream and RabbitMQ

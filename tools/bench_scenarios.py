@@ -103,6 +103,9 @@ METRICS = {metric.name: metric for metric in (
     Metric("packets_per_s", "packets/s", told("packets_per_s"), True),
     Metric("socketio_cpu_us", "CPU of the Socket.IO servers, µs per packet",
            each_delivery("socketio_cpu_s", "packets_per_s"), False),
+    Metric("recovered", "browsers that recovered their session", told("recovered"), True),
+    Metric("missed", "deliveries that never arrived", told("missed"), False),
+    Metric("repeated", "deliveries that arrived twice", told("repeated"), False),
 )}
 
 FAST = ("deliveries_per_s", "server_cpu_us", "client_cpu_us")

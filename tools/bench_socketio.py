@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compares Belfry's Socket.IO adapter with the Redis adapter on redis-server: four Socket.IO servers and a thousand
-browsers in rooms of five, on this machine, on loopback, in alternating rounds. bench/README.md explains
-the method."""
+"""Compares Belfry's Socket.IO adapter with the Redis adapter and the Redis Streams adapter on redis-server: four
+Socket.IO servers and a thousand browsers in rooms of five, on this machine, on loopback, in alternating rounds.
+bench/README.md explains the method."""
 import json
 import pathlib
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from bench_common import ROOT, add_seconds, bench_parser, first_line, number, read_options, server_version
@@ -19,19 +19,25 @@ ADAPTER = ROOT / "client-lib/socketio"
 RUN_PATIENCE_SECONDS = 300
 SOCKETS = 1000
 SOCKETS_PER_ROOM = 5
-LABELS = {"belfry": "Belfry", "redis": "Redis adapter"}
+LABELS = {"belfry": "Belfry", "redis": "Redis adapter", "redis-streams": "Redis Streams adapter"}
 
 SPEED = ("packets_per_s", "socketio_cpu_us")
 LATENCY = ("p50_us", "p99_us", "socketio_cpu_us")
+RECOVERY = ("ms", "recovered")
 
 SCENARIOS = {each.name: each for each in (
     Scenario("rooms", "packets to each room in turn, at full speed", SOCKETS, None, SPEED),
     Scenario("rate-1000", "the same at 1,000 packets/s", SOCKETS, 1000, LATENCY),
-    *(Scenario(name, about, SOCKETS, None, ("ms",)) for name, about in (
+    *(Scenario(name, about, SOCKETS, None, RECOVERY) for name, about in (
         ("recovery", "from killing a server until its browsers have reconnected, at 1,000 packets/s"),
         ("recovery-200", "the same at 200 packets/s"),
         ("first-recovery", "at 1,000 packets/s, with servers that have never recovered a session"))),
+    Scenario("drop-200", "all connections drop for half a second while the servers keep running, at 200 packets/s",
+             SOCKETS, None, (*RECOVERY, "missed", "repeated")),
 )}
+# The Redis adapter has no recovery. The streams adapter is too slow for the reconnects of a warm-up, and first-recovery
+# shows that it recovers no session of a killed server.
+LEFT_OUT = {"drop-200": "redis", "recovery": "redis-streams", "recovery-200": "redis-streams"}
 
 
 def parse_options(arguments: Sequence[str]) -> Any:
@@ -56,8 +62,11 @@ class SocketioBench(Comparison):
         config.write_text('[[topics]]\nmatch = "socketio.log.>"\nreplay = "disk"\nretain_age = "10m"\n')
         self.found = {"belfry": servers.belfry("belfry", options.bin, ["--config", config]), "redis": servers.redis()}
 
+    def systems_of(self, scenario: Scenario) -> Iterable[str]:
+        return [system for system in LABELS if system != LEFT_OUT.get(scenario.name)]
+
     def run(self, system: str, scenario: Scenario) -> Result:
-        server = self.found[system]
+        server = self.found["belfry" if system == "belfry" else "redis"]
         sockets = self.options.clients // SOCKETS_PER_ROOM * SOCKETS_PER_ROOM
         words = [find("node"), LOAD / "run.js", scenario.name, system, "--server", server.address, "--server-pid",
                  server.pid, "--size", PAYLOAD_BYTES, "--seconds", self.options.seconds, "--sockets", sockets]
@@ -71,7 +80,8 @@ class SocketioBench(Comparison):
         own = json.loads((ADAPTER / "package.json").read_text())["version"]
         return (f"Node.js {first_line(find('node'), '--version').lstrip('v')}; Socket.IO {libraries['socket.io']}; "
                 f"belfry-socketio {own} on belfryd {server_version('belfry', self.options.bin)}, "
-                f"@socket.io/redis-adapter {libraries['@socket.io/redis-adapter']} on redis-server "
+                f"@socket.io/redis-adapter {libraries['@socket.io/redis-adapter']} and "
+                f"@socket.io/redis-streams-adapter {libraries['@socket.io/redis-streams-adapter']} on redis-server "
                 f"{server_version('redis', self.options.bin)}")
 
 

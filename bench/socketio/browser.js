@@ -6,12 +6,16 @@ export class Browser {
   #socket;
   #room;
   #session = {};
-  // With recovery: the number of the last packet from each server.
+  // With recovery: the highest number of a packet from each server.
   #numbers;
+  // Packets that a later one has overtaken, as "SERVER NUMBER".
+  #skipped = new Set();
   #ready;
   recovered = false;
-  /** Packets that were lost, or arrived twice. */
-  wrong = 0;
+  /** Packets that arrived again. They are not passed to `onNews`. */
+  repeated = 0;
+  /** Packets that arrived after a later one. */
+  late = 0;
 
   /** `onNews`: called for each packet with the server that sent it, and when it was due. */
   constructor(room, recovery, onNews) {
@@ -34,6 +38,10 @@ export class Browser {
   /** Ends only the connection. */
   drop() {
     this.#socket.close();
+  }
+  /** Packets that have not arrived, although a later one has. */
+  get missing() {
+    return this.#skipped.size;
   }
   get lost() {
     return this.#socket.closed;
@@ -61,9 +69,15 @@ export class Browser {
     if (this.#numbers === undefined) return this.onNews(server, due);
     const number = Number(text.slice(12, dueAt - 1));
     const last = this.#numbers.get(server) ?? number - 1;
-    if (number !== last + 1) this.wrong += Math.max(1, number - last - 1);
-    this.#numbers.set(server, number);
     this.#session.offset = text.slice(text.lastIndexOf(',') + 2, -2);
+    if (number > last) {
+      for (let skipped = last + 1; skipped < number; skipped++) this.#skipped.add(`${server} ${skipped}`);
+      this.#numbers.set(server, number);
+    } else if (this.#skipped.delete(`${server} ${number}`)) {
+      ++this.late;
+    } else {
+      return void ++this.repeated;
+    }
     this.onNews(server, due);
   }
 }

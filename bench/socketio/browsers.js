@@ -30,6 +30,12 @@ async function move() {
   process.send({ moved: true });
 }
 
+async function drop() {
+  for (const browser of browsers) browser.drop();
+  await Promise.all(browsers.map(browser => browser.lost));
+  process.send({ dropped: true });
+}
+
 // Measures the time from the first broken connection until all browsers are back. Like Socket.IO's own client, each waits for a random
 // time first, but for a shorter one.
 async function comeBack(servers) {
@@ -49,14 +55,13 @@ process.on('message', question => {
   if (question === 'stop reporting') return clearInterval(reports);
   if (question === 'move') return move();
   if (question === 'come back') return comeBack(ports.length - 1);
-  if (question === 'reconnect') {
-    for (const browser of browsers) browser.drop();
-    return comeBack(ports.length);
-  }
+  if (question === 'drop') return drop();
+  if (question === 'reconnect') return comeBack(ports.length);
   delays.sort((one, other) => one - other);
   const [p50, p99] = [0.5, 0.99].map(part => delays[Math.floor(delays.length * part)]);
   delays = [];
-  process.send({ numbers: { received: [...received], p50, p99, wrong: browsers.reduce((sum, { wrong }) => sum + wrong, 0) } });
+  const [missing, repeated, late] = ['missing', 'repeated', 'late'].map(kind => browsers.reduce((sum, each) => sum + each[kind], 0));
+  process.send({ numbers: { received: [...received], p50, p99, missing, repeated, late } });
 });
 process.on('disconnect', () => process.exit());
 process.send({ ready: true });

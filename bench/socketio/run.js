@@ -2,7 +2,7 @@
 //
 // One run: four Socket.IO servers, and browsers in rooms of five. Prints what it found as one JSON object.
 //
-//   node run.js SCENARIO belfry|redis --server HOST:PORT --server-pid PID [--seconds S] [--size BYTES] [--sockets N]
+//   node run.js SCENARIO belfry|redis|redis-streams --server HOST:PORT --server-pid PID [--seconds S] [--size BYTES] [--sockets N]
 import { fork } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -23,6 +23,10 @@ const PATIENCE_SECONDS = 10;
 const TICKS_PER_SECOND = 100;
 // How often all browsers reconnect in the warm-up of a recovery.
 const REHEARSALS = 5;
+// How long browsers stay away after their connections drop, before their random wait.
+const AWAY_SECONDS = 0.5;
+// The servers then send for this time at most, so that an adapter that falls further and further behind still finishes.
+const SENDING_SECONDS_MAX = 20;
 
 class Worker {
   #child;
@@ -75,9 +79,12 @@ async function begin(recovery = false) {
 }
 const numbersOf = async browsers => (await browsers.ask('numbers')).numbers;
 
+const stopAll = servers => Promise.all(servers.map(server => server.ask({ stop: true })));
+const endAll = (servers, browsers) => Promise.all([browsers, ...servers].map(worker => worker.end()));
+
 // Stops the servers, and waits until all emitted packets have arrived, or no more do.
 async function drain(servers, browsers) {
-  const emitted = (await Promise.all(servers.map(server => server.ask({ stop: true })))).map(answer => answer.emitted);
+  const emitted = (await stopAll(servers)).map(answer => answer.emitted);
   const expected = sum(emitted) * SOCKETS_PER_ROOM;
   browsers.tell('stop reporting');
   let delivered = 0;
@@ -92,9 +99,9 @@ async function drain(servers, browsers) {
 }
 async function account(servers, browsers) {
   const counts = await drain(servers, browsers);
-  const { wrong } = await numbersOf(browsers);
-  await Promise.all([browsers, ...servers].map(worker => worker.end()));
-  return { ...counts, gaps: wrong };
+  const { missing, repeated, late } = await numbersOf(browsers);
+  await endAll(servers, browsers);
+  return { ...counts, gaps: missing + repeated + late, missing, repeated, late };
 }
 async function slowDown(servers, browsers, rate) {
   await drain(servers, browsers);
@@ -118,13 +125,17 @@ const measure = rate => async () => {
 };
 
 const recover = (rate, rehearsals) => async () => {
-  // With the Redis adapter, browsers only connect again. Its time is the least that any adapter needs.
+  // The Redis adapter has no recovery, and the streams adapter saves a session only when its server sees the connection close. With
+  // both, browsers only connect again, which takes the least time that any adapter needs.
   const recovers = system === 'belfry';
-  const { servers, browsers } = await begin(recovers);
-  const stop = recovers ? () => drain(servers, browsers) : () => Promise.all(servers.map(server => server.ask({ stop: true })));
+  const { servers, browsers } = await begin(system !== 'redis');
+  const stop = recovers ? () => drain(servers, browsers) : () => stopAll(servers);
   await drain(servers, browsers);
   for (const server of servers) server.tell({ rate: rate / servers.length });
-  for (let round = 0; round < rehearsals; round++) await browsers.ask('reconnect');
+  for (let round = 0; round < rehearsals; round++) {
+    await browsers.ask('drop');
+    await browsers.ask('reconnect');
+  }
   await stop();
   await browsers.ask('move');
   const victim = servers.pop();
@@ -134,9 +145,24 @@ const recover = (rate, rehearsals) => async () => {
   await sleep(100);
   victim.kill();
   const { ms, recovered } = await back;
-  if (recovers) return { ms, failed: sockets - recovered, ...await account(servers, browsers) };
-  await Promise.all([browsers, ...servers].map(worker => worker.end()));
-  return { ms };
+  if (recovers) return { ms, recovered, failed: sockets - recovered, ...await account(servers, browsers) };
+  await endAll(servers, browsers);
+  return { ms, recovered };
+};
+
+// All connections drop, and the servers keep running.
+const resume = rate => async () => {
+  const { servers, browsers } = await begin(true);
+  await slowDown(servers, browsers, rate);
+  await browsers.ask('drop');
+  await sleep(AWAY_SECONDS * 1e3);
+  const limit = setTimeout(stopAll, SENDING_SECONDS_MAX * 1e3, servers);
+  const { ms, recovered } = await browsers.ask('reconnect');
+  clearTimeout(limit);
+  const counts = await account(servers, browsers);
+  const found = { ms, recovered, missed: counts.expected - counts.delivered, repeated: counts.repeated };
+  // A flaw would hide the time of the streams adapter, which repeats packets. Belfry's promises each packet once and in order.
+  return system === 'belfry' ? { ...found, ...counts, failed: sockets - recovered } : found;
 };
 
 const scenarios = {
@@ -145,6 +171,7 @@ const scenarios = {
   recovery: recover(1000, REHEARSALS),
   'recovery-200': recover(200, REHEARSALS),
   'first-recovery': recover(1000, 0),
+  'drop-200': resume(200),
 };
 
 console.log(JSON.stringify(await scenarios[scenario]()));

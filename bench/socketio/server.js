@@ -3,6 +3,7 @@
 // One of the Socket.IO servers: emits to one room after the other, as fast as browsers receive it or at a rate.
 import { createServer } from 'node:http';
 import { createAdapter as createRedisAdapter } from '@socket.io/redis-adapter';
+import { createAdapter as createStreamsAdapter } from '@socket.io/redis-streams-adapter';
 import { connect } from 'belfry';
 import { createAdapter } from 'belfry-socketio';
 import { createClient } from 'redis';
@@ -13,17 +14,21 @@ const { system, address, at, size, sockets, recovery } = JSON.parse(process.argv
 const rooms = sockets / SOCKETS_PER_ROOM;
 // How many packets may be on their way to browsers.
 const WINDOW = 500;
+// The streams adapter recovers a session only while the stream has its last packet. By default it keeps 10,000.
+const STREAM_LENGTH = 100_000;
+
+// A command that times out would end this process, because the adapters do not handle the rejection.
+const connectRedis = () => createClient({ url: `redis://${address}`, commandOptions: { timeout: undefined } }).connect();
 
 const adapters = {
   async belfry() {
     return createAdapter(await connect(address));
   },
   async redis() {
-    // A command that times out would end this process, because the adapter does not handle the rejection.
-    const publisher = createClient({ url: `redis://${address}`, commandOptions: { timeout: undefined } });
-    const subscriber = publisher.duplicate();
-    await Promise.all([publisher.connect(), subscriber.connect()]);
-    return createRedisAdapter(publisher, subscriber);
+    return createRedisAdapter(await connectRedis(), await connectRedis());
+  },
+  async 'redis-streams'() {
+    return createStreamsAdapter(await connectRedis(), recovery ? { maxLen: STREAM_LENGTH } : {});
   },
 };
 
