@@ -26,9 +26,11 @@ KEYS = 100_000
 GET_BATCH = 1000
 # Of --seconds, at least.
 CHANGES_PER_SECOND = 100_000
-# Of --seconds: how many keys get-cold and the sizes have. The journal on disk holds about 170,000 recent values.
+# Of --seconds: how many keys many, get-cold and the sizes have.
 MANY_PER_SECOND = 400_000
 COLD_KEYS = 300_000
+# The journal then holds about 170,000 recent values.
+COLD_MEMORY = ("--set", "limits.memory=1GiB")
 # No value expires during a run.
 TTL = ("--ttl", "1h")
 METRICS = ("publishes_per_s", "change_cpu_us", "p50_us", "p99_us")
@@ -40,7 +42,8 @@ SCENARIOS = {each.name: each for each in (
     Scenario("memory", f"writes to {KEYS:,} keys in memory", 0, None, METRICS),
     Scenario("disk", f"writes to {KEYS:,} keys, synced to disk", 0, None, METRICS),
     Scenario("expiring", "the same with a TTL", 0, None, METRICS),
-    Scenario("cold", "writes to more keys on disk than the journal holds", 0, None, METRICS),
+    Scenario("many", f"writes to {MANY_PER_SECOND:,} keys on disk for each of --seconds", 0, None, METRICS),
+    Scenario("cold", "writes to more keys on disk than the journal of a node with 1 GiB holds", 0, None, METRICS),
     Scenario("snapshot", f"a subscription that starts with a snapshot of {KEYS:,} entries", 1, None, ("ms",)),
     *(Scenario(f"get-{replay}", f"reads of entries {place}, {GET_BATCH:,} per request", 16, None, READS)
       for replay, place in PLACES.items()),
@@ -93,11 +96,11 @@ class StateBench(Comparison):
             return self.labels
         return ("belfry", "plain") if scenario.name == "idle" else ("belfry",)
 
-    def start_belfry(self) -> Any:
+    def start_belfry(self, *more: str) -> Any:
         configuration = self.folder / "state.toml"
         configuration.write_text(TOPICS)
         return self.servers.belfry("belfry", self.options.bin, [
-            "--config", configuration, "--set", f"node.data_dir={self.folder}/data", "--set", "listen.peer="])
+            "--config", configuration, "--set", f"node.data_dir={self.folder}/data", "--set", "listen.peer=", *more])
 
     def end_belfry(self, server: Any) -> None:
         self.servers.check()
@@ -151,9 +154,9 @@ class StateBench(Comparison):
         keys = KEYS
         # All rounds change the same values. Other scenarios need a new topic.
         self.turn += scenario.name not in REWRITES
-        if scenario.name == "cold":
+        if scenario.name in ("many", "cold"):
             # Each key is set, and then changed.
-            keys = min(COLD_KEYS, many)
+            keys = many if scenario.name == "many" else min(COLD_KEYS, many)
             changes = 2 * keys
         if scenario.name == "get-cold":
             keys = many
@@ -178,7 +181,7 @@ class StateBench(Comparison):
     def measure(self, scenario: Scenario) -> Results:
         if scenario.name.startswith(("size", "idle")):
             return super().measure(scenario)
-        belfry = self.start_belfry()
+        belfry = self.start_belfry(*(COLD_MEMORY if scenario.name.endswith("cold") else ()))
         self.servers_of = {"belfry": belfry, "plain": belfry}
         peers = [system for system in self.systems_of(scenario) if system in redis_peers()]
         for peer in peers:

@@ -17,7 +17,7 @@ class State(BenchCase):
         _, *found = self.measure("state")
         runs = [run for run in found if run["type"] == "run"]
         self.assertEqual([(run["scenario"], run["system"]) for run in runs], [
-            *((scenario, system) for scenario in ("memory", "disk", "expiring", "cold")
+            *((scenario, system) for scenario in ("memory", "disk", "expiring", "many", "cold")
               for system in ("belfry", "plain", *redis_peers())),
             *((scenario, "belfry")
               for scenario in ("snapshot", "get-memory", "get-disk", "get-cold", "size-memory", "size-disk")),
