@@ -86,8 +86,18 @@ void ReplayLane::SkipDamaged() {
 
 void ReplayLane::Deliver(const Delivery& delivery, Instant now) {
   if (delivery.has_position()) {
-    for (RefLoan<const Record>& record : delivery.records) OnHint(record.Take());
-    return set_idle(OnlySkips());
+    if (const auto own = OwnRecords(delivery)) {
+      size_t next = 0;
+      for (const size_t place : *own) {
+        SkipHints(delivery.records.subspan(next, place - next), now);
+        OnHint(delivery.records[place].Take(), now);
+        next = place + 1;
+      }
+      SkipHints(delivery.records.subspan(next), now);
+    } else {
+      for (RefLoan<const Record>& record : delivery.records) OnHint(record.Take(), now);
+    }
+    return set_idle(indexed() ? OnlySkips() : selected() && filter_.kind == FilterKind::kLiteral);
   }
   set_idle(false);
   Lane& live = owner_.LiveLaneFor(*this);
@@ -103,7 +113,6 @@ void ReplayLane::OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_
 // ---- parking
 
 bool ReplayLane::OnlySkips() const {
-  if (!selected() || filter_.kind != FilterKind::kLiteral) return false;
   const bool expects_answer =
       asking_ || reading_ || !heard_.empty() || locating_ + looking_up_ != 0;
   if (!resolved_ || refused_ != ErrorCode::kNone || expects_answer || catching_up_ || waiting_)
@@ -114,10 +123,11 @@ bool ReplayLane::OnlySkips() const {
          cursor.values_complete_at == 0 && owner_.read_ahead() == ReadAhead::kFully;
 }
 
-KeyedLane::Wait ReplayLane::WaitsFor() const {
+std::optional<KeyedLane::Wait> ReplayLane::WaitsFor() const {
+  if (!OnlySkips()) return std::nullopt;
   const Cursor& cursor = cursors_.begin()->second;
-  return {.next = {cursor.topic->epoch(), cursor.next},
-          .until = cursor.next + (kPassedMax - passed_) - 1};
+  return Wait{.next = {cursor.topic->epoch(), cursor.next},
+              .until = cursor.next + (kPassedMax - passed_) - 1};
 }
 
 void ReplayLane::OnUnparked(Offset next) {
@@ -133,8 +143,8 @@ ReplayLane::Cursor* ReplayLane::Find(std::string_view topic) {
   return found == cursors_.end() ? nullptr : &found->second;
 }
 
-void ReplayLane::OnHint(Ref<const Record> record) {
-  if (refused_ != ErrorCode::kNone) return;
+ReplayLane::Cursor* ReplayLane::OnHint(Ref<const Record> record, Instant now) {
+  if (refused_ != ErrorCode::kNone) return nullptr;
   const Position& at = record->position();
   Cursor* cursor = Find(record->topic());
   const auto has_ended = [&](const ReplayTopic& log) {
@@ -142,7 +152,7 @@ void ReplayLane::OnHint(Ref<const Record> record) {
   };
   if (cursor == nullptr || cursor->topic->epoch() != at.epoch || has_ended(*cursor->topic)) {
     cursor = Meet(record->topic(), at);
-    if (cursor == nullptr) return;
+    if (cursor == nullptr) return nullptr;
     if (Mutated(Mutant::kNowFromTheHint) && cursor->locating) {
       cursor->locating = false;
       cursor->next = at.offset;
@@ -150,22 +160,34 @@ void ReplayLane::OnHint(Ref<const Record> record) {
   }
   cursor->head_seen = std::max(cursor->head_seen, at.offset + 1);
   cursor->listing = listings_;
-  if (cursor->locating || cursor->damaged) return;
+  if (cursor->locating || cursor->damaged) return nullptr;
   const bool follows = at.offset == cursor->next || Mutated(Mutant::kHintUnchecked) ||
                        (Mutated(Mutant::kOldHintDelivered) && at.offset < cursor->next);
   const bool may_queue = follows && !cursor->waiting && cursor->topic.get() != reading_.get() &&
                          queued_.bytes < kHintBytesMax && owner_.read_ahead() == ReadAhead::kFully;
   if (may_queue) {
-    lanes_.pace().NoteLive(lanes_.now());
+    lanes_.pace().NoteLive(now);
     QueueRecord(*cursor, std::move(record));
-  } else {
-    if (cursor->topic.get() == reading_.get()) KeepAside(*cursor, record);
-    if (Mutated(Mutant::kHintForgotten)) cursor->head_seen = cursor->next;
-    if (Mutated(Mutant::kSlowReplayReaderLoses) && queued_.bytes >= kHintBytesMax) {
-      cursor->next = at.offset + 1;
-    }
-    AwaitLog(*cursor);
-    Pump();
+    return cursor;
+  }
+  if (cursor->topic.get() == reading_.get()) KeepAside(*cursor, record);
+  if (Mutated(Mutant::kHintForgotten)) cursor->head_seen = cursor->next;
+  if (Mutated(Mutant::kSlowReplayReaderLoses) && queued_.bytes >= kHintBytesMax) {
+    cursor->next = at.offset + 1;
+  }
+  AwaitLog(*cursor);
+  Pump();
+  return nullptr;
+}
+
+void ReplayLane::SkipHints(std::span<RefLoan<const Record>> records, Instant now) {
+  for (size_t left = records.size(); RefLoan<const Record> & record : records) {
+    Cursor* const cursor = OnHint(record.Take(), now);
+    if (--left == 0 || cursor == nullptr || cursor->topic->dead()) continue;
+    if (cursor->values_complete_at != 0) continue;
+    cursor->next += left;
+    cursor->head_seen = std::max(cursor->head_seen, cursor->next);
+    return Pass(*cursor, left);
   }
 }
 

@@ -119,7 +119,7 @@ class ReplayLane final : public KeyedLane {
   void Deliver(const Delivery& delivery, Instant now) override;
   void OnLoss(std::string_view topic, uint64_t count, uint64_t fanout_number) override;
   SessionId session() const override { return owner_.id(); }
-  Wait WaitsFor() const override;
+  std::optional<Wait> WaitsFor() const override;
   void OnUnparked(Offset next) override;
 
   const Owner& owner() const { return owner_; }
@@ -147,8 +147,6 @@ class ReplayLane final : public KeyedLane {
   // What a resume has to send back for the topics without a position.
   const std::vector<StorePosition>& as_of() const { return as_of_; }
 
-  // A message with a position that matches.
-  void OnHint(Ref<const Record> record);
   // Some may never have come: looks at all logs again, or soon if it is just doing that.
   void OnHintsMissed();
   // Time for a checkpoint. True: the lane lists its logs.
@@ -383,6 +381,10 @@ class ReplayLane final : public KeyedLane {
   void CountQueued(Queued more);
   void CountTaken(Queued fewer);
   void PushItem(Item item);
+  // A message with a position that matches. Returns its cursor if that has moved past it.
+  Cursor* OnHint(Ref<const Record> record, Instant now);
+  // The same for consecutive messages whose keys are not selected.
+  void SkipHints(std::span<RefLoan<const Record>> records, Instant now);
   void AwaitLog(Cursor& cursor);
   void Read(const Cursor& cursor, ReadAhead ahead);
   // Live messages flow, and it can afford to rest: since the last time it has read twice what came

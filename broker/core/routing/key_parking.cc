@@ -6,8 +6,9 @@
 namespace belfry::core {
 namespace {
 
-bool Follows(const Delivery& delivery, Position next) {
+bool IsConsecutive(const Delivery& delivery) {
   if (!delivery.has_position()) return false;
+  Position next = delivery.records.front().object().position();
   for (const RefLoan<const Record>& record : delivery.records) {
     if (record.object().position() != next) return false;
     ++next.offset;
@@ -19,6 +20,11 @@ bool Follows(const Delivery& delivery, Position next) {
 
 void KeyedLane::Unpark() {
   if (parked()) parking_->Unpark(*this);
+}
+
+std::optional<std::span<const uint32_t>> KeyedLane::OwnRecords(const Delivery& delivery) const {
+  if (!indexed() || parking_->marked_in_ != delivery.number) return std::nullopt;
+  return marked_in_ == delivery.number ? marks_ : std::span<const uint32_t>();
 }
 
 void KeyedLane::SelectKeys(std::span<const std::string> more, std::span<const std::string> fewer) {
@@ -65,18 +71,19 @@ void KeyParking::Forget(const Subscription& subscription) {
 
 bool KeyParking::Park(Subscription& subscription) {
   auto& lane = static_cast<KeyedLane&>(subscription.lane());
-  const KeyedLane::Wait wait = lane.WaitsFor();
   Topic& topic = topics_.try_emplace(subscription.filter().text).first->second;
-  if (topic.parked.empty()) topic.next = wait.next;
-  if (topic.next != wait.next) return false;
-  if (lane.parking_ == nullptr) {
+  if (!lane.indexed()) {
     lane.parking_ = this;
     lane.subscription_ = &subscription;
     lane.number_ = ++lanes_;
     topic.lanes.emplace(&subscription, &lane);
     for (const std::string& key : *lane.keys_) Index(topic, lane, key);
   }
-  lane.ticket_ = {wait.until, lane.number_};
+  const std::optional<KeyedLane::Wait> wait = lane.WaitsFor();
+  if (!wait) return false;
+  if (topic.parked.empty()) topic.next = wait->next;
+  if (topic.next != wait->next) return false;
+  lane.ticket_ = {wait->until, lane.number_};
   topic.parked.emplace(*lane.ticket_, &lane);
   return true;
 }
@@ -98,14 +105,21 @@ void KeyParking::UnparkAll(std::string_view topic) {
 
 void KeyParking::Before(std::string_view topic, const Delivery& delivery) {
   const auto found = topics_.find(topic);
-  if (found == topics_.end() || found->second.parked.empty()) return;
+  if (found == topics_.end()) return;
   Topic& all = found->second;
-  if (!Follows(delivery, all.next)) return UnparkAll(topic);
-  for (const RefLoan<const Record>& record : delivery.records) {
-    const auto wanted = all.by_key.find(record.object().key());
+  if (!IsConsecutive(delivery)) return UnparkAll(topic);
+  if (const Position first = delivery.records.front().object().position(); first != all.next) {
+    UnparkAll(topic);
+    all.next = first;
+  }
+  marked_in_ = delivery.number;
+  for (uint32_t place = 0; place < delivery.records.size(); ++place) {
+    const auto wanted = all.by_key.find(delivery.records[place].object().key());
     if (wanted == all.by_key.end()) continue;
     for (const auto& [number, lane] : wanted->second) {
       if (lane->parked()) Unpark(all, *lane);
+      if (std::exchange(lane->marked_in_, marked_in_) != marked_in_) lane->marks_.clear();
+      lane->marks_.push_back(place);
     }
   }
   const Offset end = all.next.offset + delivery.records.size();

@@ -5,7 +5,8 @@
 // returns before the first message that it would not simply skip: one with its key, one that does
 // not follow the last, or the one at which it owes its client a position.
 //
-// A lane's keys enter the index when it is first parked, and stay there while it comes and goes.
+// A lane's keys enter the index after its first delivery, and stay there while it comes and goes.
+// The index also tells a lane that is not parked which records of a delivery are its own.
 //
 // Threads: Confined to its reactor. Ownership: by the fan-out; it links subscriptions, owns none.
 #pragma once
@@ -21,6 +22,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/core/routing/delivery.h"
 #include "broker/core/routing/lane.h"
@@ -40,7 +42,8 @@ class KeyedLane : public Lane {
     Offset until = 0;
   };
   // Asked after a delivery that has left the lane idle().
-  virtual Wait WaitsFor() const = 0;
+  // None: the lane has more to do than to skip messages.
+  virtual std::optional<Wait> WaitsFor() const = 0;
   // The messages before this offset had other keys.
   virtual void OnUnparked(Offset next) = 0;
 
@@ -48,6 +51,10 @@ class KeyedLane : public Lane {
   using Lane::Lane;
 
   bool parked() const { return ticket_.has_value(); }
+  bool indexed() const { return parking_ != nullptr; }
+  // The places of the records with selected keys, in a delivery whose offsets are consecutive.
+  // None: the lane has to look at each record.
+  std::optional<std::span<const uint32_t>> OwnRecords(const Delivery& delivery) const;
   // Call before the keys or the cursor change.
   void Unpark();
   // None: the lane takes all messages.
@@ -65,6 +72,9 @@ class KeyedLane : public Lane {
   Subscription* subscription_ = nullptr;
   uint64_t number_ = 0;
   std::optional<Ticket> ticket_;
+  // For OwnRecords, in the delivery with this number.
+  uint64_t marked_in_ = 0;
+  std::vector<uint32_t> marks_;
 };
 
 class KeyParking {
@@ -73,7 +83,8 @@ class KeyParking {
   explicit KeyParking(std::function<void(Subscription&)> back) : back_(std::move(back)) {}
 
   bool empty() const { return topics_.empty(); }
-  // The subscription's lane is a KeyedLane. False: it stands elsewhere than those that are parked.
+  // The subscription's lane is a KeyedLane. False: it is busy, or stands elsewhere than those that
+  // are parked; its keys are in the index in any case.
   bool Park(Subscription& subscription);
   void Unpark(KeyedLane& lane);
   // Call before a subscription leaves the fan-out. A lane that is parked returns to the list first.
@@ -110,6 +121,8 @@ class KeyParking {
   const std::function<void(Subscription&)> back_;
   TopicMap<Topic> topics_;
   uint64_t lanes_ = 0;
+  // The number of the last delivery whose records were looked up.
+  uint64_t marked_in_ = 0;
 };
 
 }  // namespace belfry::core

@@ -62,7 +62,7 @@ class Lane {
   // Its session is gone: nothing comes any more.
   void Close() { last_fanout_ = kClosed; }
   bool closed() const { return last_fanout_ == kClosed; }
-  // Of a KeyedLane: it has skipped the whole of its last delivery, and may be parked.
+  // Of a KeyedLane: it has skipped the whole of its last delivery, or its keys are not indexed yet.
   bool idle() const { return idle_; }
 
  protected:

@@ -45,6 +45,19 @@ TEST_F(ReplayKeysTest, AKeyArrivesAfterOthersWithoutAReadOfTheLog) {
   EXPECT_EQ(node_.log().stats().reads, reads);
 }
 
+TEST_F(ReplayKeysTest, EachReaderGetsItsKeysOfABurstWithoutAReadOfTheLog) {
+  SubscribeAndSkip();
+  const uint64_t reads = node_.log().stats().reads;
+  for (const char* key : {"x", "x", "a", "x", "x", "x", "b", "a", "x", "x"}) {
+    PublishKey("log.a", key, key);
+  }
+  node_.Settle();
+  Send("b", 1);
+  EXPECT_THAT(Seen(), testing::UnorderedElementsAre("lane 4: log.a=a@3", "lane 4: log.a=a@8",
+                                                    "lane 5: log.a=b@7", "lane 5: log.a=b@11"));
+  EXPECT_EQ(node_.log().stats().reads, reads);
+}
+
 TEST_F(ReplayKeysTest, EachReaderHearsItsPositionSoonAfterAFewOtherKeys) {
   SubscribeAndSkip();
   Send("other", 2);
