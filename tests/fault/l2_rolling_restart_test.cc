@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// L2: three nodes are restarted one after the other under load. Sessions move, and each is told so
-// once for each subscription; nobody else notices.
+// L2: three nodes are restarted one after the other under load. Sessions move, and no
+// subscription has a gap.
 #include <gtest/gtest.h>
 #include <signal.h>
 
@@ -15,7 +15,7 @@
 namespace belfry::test {
 namespace {
 
-TEST(L2RollingRestart, OnlyWhoMovesIsTold) {
+TEST(L2RollingRestart, SessionsMoveWithoutAGap) {
   const uint64_t seed = RunSeed();
   SCOPED_TRACE("seed " + std::to_string(seed));
   Town town(3, {"session.drain_window=300ms"});
@@ -35,9 +35,8 @@ TEST(L2RollingRestart, OnlyWhoMovesIsTold) {
   traffic.Finish("L2", std::to_string(3 * rounds) + " planned restarts", seed);
   uint64_t moves = 0;
   for (int node = 0; node < 3; ++node) {
-    const uint64_t moved = traffic.subscriber(node).stats().connects - 1;
-    moves += moved;
-    for (int from = 0; from < 3; ++from) EXPECT_EQ(traffic.gaps(from, node), moved);
+    moves += traffic.subscriber(node).stats().connects - 1;
+    for (int from = 0; from < 3; ++from) EXPECT_EQ(traffic.gaps(from, node), 0u);
   }
   EXPECT_GE(moves, static_cast<uint64_t>(3 * rounds));
 }
