@@ -180,10 +180,9 @@ void MoveSender::Cut() {
   peer::v1::LookMove question;
   question.set_step(Step::STEP_CUT);
   question.mutable_receivers()->Assign(wave_->receivers.begin(), wave_->receivers.end());
-  const bool skips = Mutated(Mutant::kCutSkipsPeers);
-  if (skips) on_part(true);
-  Ask(ForAllPeers(question), [on_part, skips](Answers answers) {
-    if (!skips) on_part(answers == Answers::kAllAgree);
+  if (Mutated(Mutant::kCutSkipsPeers)) on_part(true);
+  Ask(ForAllPeers(question), [on_part](Answers answers) {
+    if (!Mutated(Mutant::kCutSkipsPeers)) on_part(answers == Answers::kAllAgree);
   });
   mesh_.AwaitReceipt(wave_->receivers, on_part);
 }
@@ -200,6 +199,7 @@ void MoveSender::Abort(Answers answers) {
   });
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it is moved into a capture.
 void MoveSender::EndWave(std::function<void(core::OutgoingMoves&)> last_step) {
   if (last_step) {
     TellReactors(node_, [last_step = std::move(last_step)](core::Broker& broker) {
@@ -216,6 +216,7 @@ MoveSender::Questions MoveSender::ForAllPeers(const peer::v1::LookMove& question
   return questions;
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): both are moved from.
 void MoveSender::Ask(Questions questions, std::function<void(Answers)> done) {
   // Longer than the waves of a stop are spread over by default.
   static constexpr Duration kFailsFor = std::chrono::seconds(3);

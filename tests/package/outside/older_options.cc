@@ -32,6 +32,8 @@ int main(int argc, char** argv) {
   const auto on_verdict = [&](belfry::Verdict) { started.set_value(); };
   const auto overflow = belfry::OverflowPolicy::kDropOldest;
   const auto start = belfry::Start::Now();
+  // Clang suggests braces for the fields after `concurrency`.
+#pragma GCC diagnostic ignored "-Wmissing-braces"
   const belfry::SubscribeOptions subscribe{{}, {},    {},         overflow, 1, 5000,
                                            0,  start, on_verdict, {},       {}};
   std::promise<std::string> received;

@@ -38,7 +38,7 @@ class HeldTopic:
         self._unselected: set[HeldKey] = set()
 
     def is_ready(self, key: HeldKey) -> bool:
-        """The broker has confirmed the subscriptions to the holder and to the log, which will bring the key's messages."""
+        """The broker has confirmed the subscriptions to the holder and to this key in the log."""
         return self._log is not None and self._log.confirmed and self.holder.is_open and key not in self._unselected
 
     @property

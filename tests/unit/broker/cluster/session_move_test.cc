@@ -63,13 +63,13 @@ class SessionMove : public testing::Test {
     }
     users_[id].Set(std::make_shared<rights::Users>(config, /*anonymous=*/false));
   }
-  static core::SessionOptions Own(std::string token, std::string last_token = "") {
+  static core::SessionOptions Own(std::string token, const std::string& last_token = "") {
     return {.client_id = "web",
             .principal = "ann",
             .incarnation = 7,
             .resume_token = std::move(token),
             .reconnected = !last_token.empty(),
-            .last_token = std::move(last_token),
+            .last_token = last_token,
             .last_frames = 1};
   }
   void Open(const std::string& id, Client& client, core::SessionOptions options) {
