@@ -95,7 +95,7 @@ export class Fleet extends Stage {
 
   async #launch([program, ...words], name, ...addresses) {
     const libraries = this.#libraries ?? join(root, 'client-lib');
-    const env = { ...process.env, PYTHONPATH: join(libraries, 'python/src'), FLEET_LIBRARIES: libraries };
+    const env = { ...process.env, PYTHONPATH: join(libraries, 'python/src'), FLEET_LIBRARIES: libraries, FLEET_RELEASED: this.#libraries !== undefined };
     const child = spawn(program, [...words, name, ...addresses], { env, stdio: ['pipe', 'pipe', 'inherit'] });
     await once(child, 'spawn');
     const exited = once(child, 'close');
