@@ -321,8 +321,9 @@ void Model::Turn(SimNode::Reactor reactor, Prng* prng) {
     if (!failed()) Arrive(from, to, record);
   });
   if (failed()) return;
-  // Messages that are taken apart for a lane take more memory.
-  broker.DeliverAll();
+  // Messages that are taken apart for a lane take more memory. Where that does not matter, the end
+  // of the turn delivers the last run, which may cut through.
+  if (!in_runs_ || swarm_.memory_pressure) broker.DeliverAll();
   shedding_ = node_.node.memory.level() != core::MemoryLevel::kCalm;
   if (shedding_) AllowEnds(reactor, "memory");
   const uint64_t shed = broker.counters().shed.value();
