@@ -580,9 +580,10 @@ void LocalSubscription::PostDrains(const StrandSet::Posts& posts) {
 
 void LocalSubscription::DrainDirect() {
   const CallbackRunner::Handling handling(*runner_, this);
-  MutexLock lock(mutex_);
-  QueuedEvent event = strands_.BeginDirect();
-  lock.unlock();
+  QueuedEvent event = [this] {
+    const MutexLock lock(mutex_);
+    return strands_.BeginDirect();
+  }();
   const Turn turn{.handling = handling};
   std::vector<QueuedEvent> unfinished;
   if (event.count != 0) HandleMessages(event, turn, &unfinished);
