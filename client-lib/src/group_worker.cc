@@ -224,14 +224,11 @@ Error GroupWorker::error() const {
 
 void GroupWorker::Call(ClientCore& core, std::function<void()> callback,
                        std::function<void()> instead) {
-  {
-    MutexLock lock(mutex_);
-    if (stage_ >= Stage::kStopping) {
-      lock.unlock();
-      if (instead) instead();
-      return;
-    }
-  }
+  const bool is_stopping = [this] {
+    const MutexLock lock(mutex_);
+    return stage_ >= Stage::kStopping;
+  }();
+  if (is_stopping) return instead ? instead() : void();
   // The task keeps the core alive.
   core.Call([self = shared_from_this(), &core, callback = std::move(callback),
              instead = std::move(instead)] {
