@@ -2,10 +2,14 @@
 """Starts the brokers that `./dev bench` measures, each on its own loopback port. They write to disk only for replay,
 and their output limits are lifted, so that none drops messages or disconnects a client where another would not. Every
 process that was started is stopped by its process id."""
+import contextlib
 import json
+import os
 import pathlib
 import re
+import select
 import shutil
+import signal
 import socket
 import time
 import urllib.request
@@ -100,6 +104,16 @@ def redis_program(peer="redis"):
     return redis_peers()[peer].program
 
 
+def frozen_children(process):
+    """Stops the process, so that it neither forks nor reaps a child, and returns the pids of its children."""
+    if process.poll() is not None:
+        return []
+    process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+    return [int(pid) for path in pathlib.Path(f"/proc/{process.pid}/task").glob("*/children")
+            for pid in path.read_text().split()]
+
+
 class Servers:
     """Use it with `with`: at the end none is left."""
 
@@ -152,8 +166,16 @@ class Servers:
 
     def kill(self, server):
         """As a power cut for the process: it cannot tidy up. What it stored stays."""
-        server.program.process.kill()
-        server.program.process.wait()
+        process = server.program.process
+        # Redis forks to rewrite its log, and that child would go on writing into the directory.
+        children = [os.pidfd_open(pid) for pid in frozen_children(process)]
+        process.kill()
+        process.wait()
+        for child in children:
+            with contextlib.suppress(ProcessLookupError):
+                signal.pidfd_send_signal(child, signal.SIGKILL)
+            select.select([child], [], [], END_SECONDS)
+            os.close(child)
         self.programs.remove(server.program)
 
     def stop(self, server):
