@@ -317,7 +317,9 @@ void PublishQueue::OnResults(const v1::PublishResults& results,
   if (left != 0 && results.ok_through() >= in_flight_.front().first_sequence) {
     const Batch& first = in_flight_.front();
     const uint64_t through = std::min(results.ok_through() - first.first_sequence + 1, left);
-    settled->reserve(settled->size() + through - std::min<uint64_t>(through, first.settled_prefix));
+    const uint64_t count = through - std::min<uint64_t>(through, first.settled_prefix);
+    // A single result may go straight to a waiting thread.
+    if (count > 1) settled->reserve(settled->size() + count);
   }
   for (const v1::PublishOutcome& outcome : results.outcomes()) {
     if (left == 0) break;
