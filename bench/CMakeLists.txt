@@ -21,9 +21,6 @@ if(TARGET PkgConfig::HIREDIS AND TARGET PkgConfig::NATS)
     DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
   belfry_executable(belfry_counts_bench SOURCES counts_main.cc nats_connect.cc redis_connection.cc small_load.cc
     DEPS belfry_load belfry::client CLI11::CLI11 PkgConfig::HIREDIS PkgConfig::NATS)
-  # A comparison loads the client library of an older revision, which may lack functions that it does not call then.
-  target_link_options(belfry_peer_bench PRIVATE -Wl,-z,lazy)
-  target_link_options(belfry_counts_bench PRIVATE -Wl,-z,lazy)
   add_dependencies(belfry_benchmarks belfry_peer_bench belfry_presence_bench belfry_counts_bench)
   if(TARGET PkgConfig::RABBITMQ)
     belfry_executable(belfry_groups_bench SOURCES groups_main.cc nats_connect.cc redis_connection.cc small_load.cc

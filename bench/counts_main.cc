@@ -32,7 +32,6 @@ struct Options : SmallLoad {
   int messages = 100;
   int period_us = 2000;
   bool idle = false;
-  bool future = false;
 };
 
 // Deliveries and publish results.
@@ -47,8 +46,7 @@ class Clients {
 
 class BelfryClients final : public Clients {
  public:
-  explicit BelfryClients(const Options& options)
-      : future_(options.future), publisher_(Connect(options)) {
+  explicit BelfryClients(const Options& options) : publisher_(Connect(options)) {
     for (size_t i = 0; i < options.subscribers; ++i) {
       subscribers_.push_back(Connect(options));
       subscriptions_.push_back(subscribers_.back()->Subscribe(Literal(std::string(kTopic)),
@@ -59,8 +57,7 @@ class BelfryClients final : public Clients {
 
   void Publish(std::string_view payload) override {
     if (!subscribers_.empty()) return publisher_->Publish(kTopic, payload, {}, OnResult);
-    OnResult(future_ ? publisher_->Publish(kTopic, payload).get()
-                     : publisher_->PublishAndWait(kTopic, payload));
+    OnResult(publisher_->PublishAndWait(kTopic, payload));
   }
 
  private:
@@ -77,7 +74,6 @@ class BelfryClients final : public Clients {
     ++arrivals;
   }
 
-  const bool future_;
   std::unique_ptr<Client> publisher_;
   std::vector<std::unique_ptr<Client>> subscribers_;
   std::vector<Subscription> subscriptions_;
@@ -187,7 +183,6 @@ int main(int argc, char** argv) {
   app.add_option("--period-us", options.period_us, "from one message to the next (2000)")
       ->check(CLI::PositiveNumber);
   app.add_flag("--idle", options.idle, "after the warm-up, take as long but publish nothing");
-  app.add_flag("--future", options.future, "wait on a future, not in PublishAndWait");
   CLI11_PARSE(app, argc, argv);
   belfry::bench::Run(options);
 }

@@ -38,7 +38,7 @@ from programs import answer_of
 
 ABOUT_COMPARE = """
 --compare uses the load generator and the client library of this tree for both brokers, so only belfryd differs. With
---both-ends, the load generator loads the older client library for the older broker.
+--both-ends, the older broker gets the load generator and the client library of its own revision.
 """
 
 PROGRAMS = ("belfryd", "belfry_peer_bench")
@@ -111,7 +111,7 @@ class Bench:
         self.systems = [each for each in self.labels if each != "nats" or not options.unix]
         self.binaries = {"belfry": options.bin}
         # The folders of other client libraries than this tree's.
-        self.libraries = {}
+        self.loads = {}
         self.servers = {}
         # How many of RATES in a row each system did not keep up with.
         self.behind = dict.fromkeys(self.systems, 0)
@@ -177,7 +177,7 @@ class Bench:
         return protocol_of(self.server_of(system)) if self.with_peers else "belfry"
 
     def generator(self, system):
-        return [*bench_revision.with_library(self.libraries.get(system)), self.options.bin / "belfry_peer_bench",
+        return [self.loads.get(system, self.options.bin / "belfry_peer_bench"),
                 self.protocol(system), *(["--inline"] if system == TUNED else [])]
 
     def words(self, system, scenario):
@@ -186,7 +186,6 @@ class Bench:
         words += ["--rate", scenario.rate] if scenario.rate else []
         words += scenario.words or ["--publishers", scenario.publishers, "--subscribers", scenario.subscribers,
                                     "--topics", scenario.topics]
-        words += ["--future"] if "--result" in words and "--future" not in words and system in self.libraries else []
         return [*words, "--size", scenario.size, "--seconds", self.options.seconds, "--warmup",
                 min(1.0, self.options.seconds / 5)]
 
@@ -254,7 +253,7 @@ class Bench:
         if not self.with_peers:
             self.binaries[self.theirs] = bench_revision.binaries_of(self.options.commit)
         if self.options.both_ends:
-            self.libraries[self.theirs] = bench_revision.library_of(self.options.commit)
+            self.loads[self.theirs] = bench_revision.load_of(self.options.commit, "belfry_peer_bench")
         self.start(servers)
         machine = self.machine()
         if self.options.json:

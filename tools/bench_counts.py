@@ -40,7 +40,7 @@ class System(NamedTuple):
     label: str
     client: str  # of belfry_counts_bench
     binaries: pathlib.Path | None  # None: redis-server
-    library: pathlib.Path | None = None  # the folder of another client library than this tree's
+    load: pathlib.Path | None = None  # the belfry_counts_bench of another revision
 
 
 class Tool(NamedTuple):
@@ -102,9 +102,10 @@ def systems_of(options: Any) -> list[tuple[System, System | None]]:
     if options.commit is None:
         redis = System("redis", "Redis", "hiredis", None)
         return [(redis, None), *((each, redis) for each in ours)]
-    binaries, library = bench_revision.binaries_of(options.commit), bench_revision.library_of(options.commit)
+    binaries = bench_revision.binaries_of(options.commit)
+    load = bench_revision.load_of(options.commit, "belfry_counts_bench")
     older = [System(f"{each.name}-{options.commit[:12]}", each.label.replace("Belfry", options.compare), each.client,
-                    binaries, library) for each in ours]
+                    binaries, load) for each in ours]
     return [pair for old, new in zip(older, ours) for pair in ((old, None), (new, old))]
 
 
@@ -129,11 +130,10 @@ class CountsBench:
             server = self.servers.belfry_as_redis(system.binaries, threads)
         else:
             server = self.servers.belfry("belfry", system.binaries, ["--set", "listen.peer=", *threads])
-        words = [*bench_revision.with_library(system.library), *(tool.words(files["client"]) if tool else []),
-                 self.options.bin / "belfry_counts_bench", system.client, "--server", server.address, "--server-pid",
-                 server.pid, "--subscribers", subscribers, "--messages", self.options.messages,
-                 *(["--period-us", tool.period_us] if tool else []), *(["--idle"] if idle else []),
-                 *(["--future"] if system.library else [])]
+        words = [*(tool.words(files["client"]) if tool else []),
+                 system.load or self.options.bin / "belfry_counts_bench", system.client, "--server", server.address,
+                 "--server-pid", server.pid, "--subscribers", subscribers, "--messages", self.options.messages,
+                 *(["--period-us", tool.period_us] if tool else []), *(["--idle"] if idle else [])]
         said = answer_of("load", words, self.folder, RUN_PATIENCE_SECONDS, f"the load on {system.label}")
         self.servers.stop(server)
         if tool is None:

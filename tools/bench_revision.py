@@ -71,9 +71,9 @@ def library_of(commit):
     return built(commit, "belfry_client", ROOT / "build/compare" / f"{commit[:12]}-client") / "client-lib"
 
 
-def with_library(folder):
-    """The words before a command that loads the client library in this folder; None: that of this tree."""
-    return ["env", f"LD_LIBRARY_PATH={folder}"] if folder else []
+def load_of(commit, program):
+    """The revision's own load generator. That of this tree may need symbols that an older client library lacks."""
+    return built(commit, program, ROOT / "build/compare" / f"{commit[:12]}-{program}") / "bin" / program
 
 
 def built(commit, target, build):
