@@ -94,20 +94,29 @@ class BELFRY_CAPABILITY("shared_mutex") SharedMutex {
   pthread_rwlock_t lock_;
 };
 
-// Holds a Mutex for a scope. It is a BasicLockable itself.
+// Holds a Mutex for a scope. It is a BasicLockable itself, and may be left unlocked.
 class BELFRY_SCOPED_CAPABILITY MutexLock {
  public:
   explicit MutexLock(Mutex& mutex) BELFRY_ACQUIRE(mutex) : mutex_(mutex) { mutex_.lock(); }
-  ~MutexLock() BELFRY_RELEASE() { mutex_.unlock(); }
+  ~MutexLock() BELFRY_RELEASE() {
+    if (is_locked_) mutex_.unlock();
+  }
   MutexLock(const MutexLock&) = delete;
   MutexLock& operator=(const MutexLock&) = delete;
 
-  void lock() BELFRY_ACQUIRE() { mutex_.lock(); }
-  void unlock() BELFRY_RELEASE() { mutex_.unlock(); }
+  void lock() BELFRY_ACQUIRE() {
+    mutex_.lock();
+    is_locked_ = true;
+  }
+  void unlock() BELFRY_RELEASE() {
+    is_locked_ = false;
+    mutex_.unlock();
+  }
 
  private:
   friend class Condition;
   Mutex& mutex_;
+  bool is_locked_ = true;
 };
 
 // Wakes threads that wait with a Mutex. std::condition_variable_any does too, but it has a mutex of

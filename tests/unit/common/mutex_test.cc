@@ -11,6 +11,18 @@
 namespace belfry {
 namespace {
 
+TEST(MutexLock, DoesNotUnlockAgainAfterAnEarlyUnlock) {
+  Mutex mutex;
+  {
+    MutexLock lock(mutex);
+    lock.unlock();
+    mutex.lock();
+  }
+  const bool was_unlocked = mutex.try_lock();
+  mutex.unlock();
+  EXPECT_FALSE(was_unlocked);
+}
+
 // Relays of readers: each keeps the lock until another one has it too, so that it is never free of
 // readers as long as they are let in before a waiting writer.
 TEST(SharedMutex, AWriterGetsInThoughReadersNeverLeaveAGap) {
