@@ -91,6 +91,9 @@ void AddReplayOptions(CLI::App& app, Invocation& invocation) {
   add("--get", invocation.values.get_batch, "replay: belfry: readers get so many values a request")
       ->needs(keys);
   add("--ttl", invocation.values.ttl, "replay: belfry: values expire after this time")->needs(keys);
+  app.add_flag("--idempotency-keys", invocation.values.idempotency_keys,
+               "replay: belfry: each message has an idempotency key")
+      ->needs(replay);
   add("--replicas", invocation.replicas, "replay: nats: of its stream (1)")
       ->check(CLI::IsMember({1, 3, 5}));
   app.add_flag("--only-read", invocation.only_read,

@@ -40,6 +40,15 @@ auto OneTopic(const char* instead) {
   };
 }
 
+void AddIdempotencyKey(const CommandOptions& options, std::string& key) {
+  const auto parse = [](const std::string& text) -> StatusOr<std::string> {
+    if (text.empty()) return InvalidArgument("the key is empty; give a key, or omit the option");
+    return text;
+  };
+  options.Add("--idempotency-key", "K", key, parse,
+              "store nothing if this key was used in the topic within the last hour");
+}
+
 Status CheckPub(const PubCommand& pub) {
   if (pub.lines && pub.payload.value_or("-") != "-") {
     return InvalidArgument("--lines reads messages from standard input; omit PAYLOAD");
@@ -69,6 +78,7 @@ void AddPub(CLI::App& app, Parsed& parsed) {
   options.Add<Words>("--header", "K=V", pub.headers, ParseHeaders, "add a header (repeatable)")
       ->allow_extra_args(false);
   options.Add("--key", "K", pub.key, AsItIs, "message key");
+  AddIdempotencyKey(options, pub.idempotency_key);
   options.AddChoice<AckLevel>(
       "--ack", "LEVEL", pub.ack,
       {{"none", AckLevel::kNone},
@@ -290,6 +300,7 @@ void AddPut(CLI::App& app, Parsed& parsed) {
       .Add("--if", "ID", put.options.if_value, ParseValueId,
            "write only if the current value has this id (compare-and-set)")
       ->excludes(absent);
+  AddIdempotencyKey(options, put.options.idempotency_key);
   options
       .Add<Words>("--header", "K=V", put.options.headers, ParseHeaders, "add a header (repeatable)")
       ->allow_extra_args(false);

@@ -306,7 +306,7 @@ std::string OutcomeText(const PublishOutcome& outcome) {
   if (!outcome.ok()) return std::string(ToString(outcome.kind));
   const auto achieved = AchievedName(outcome.achieved);
   if (!achieved) return "ok: sent";
-  std::string text =
+  std::string text = outcome.duplicate() ? "ok: duplicate, already stored" :
       fmt::format("ok: {}, {} on {}", *achieved, Plural(outcome.subscribers, "subscriber"),
                   Plural(outcome.nodes, "node"));
   if (outcome.position) {
@@ -332,6 +332,7 @@ std::string OutcomeJson(const PublishOutcome& outcome, std::optional<uint64_t> l
     json.Text("error", outcome.error.text)
         .Text("code", ErrorCodeName(static_cast<ErrorCode>(outcome.error.code)));
   }
+  if (outcome.idempotent()) json.Bool("idempotent", true).Bool("duplicate", outcome.duplicate());
   if (line) json.Number("line", *line);
   return json.Line();
 }
@@ -353,7 +354,7 @@ std::string OutcomeProblem(const PublishOutcome& outcome) {
                           : "check that the broker is running at --server, then publish it again");
     case PublishOutcome::Kind::kUnknown:
       return fmt::format("the message may or may not have been published: {}; {}", why,
-                         "publish it again if a duplicate is harmless");
+                         "publish it again if it has an --idempotency-key, or if a duplicate is harmless");
   }
   return "";
 }

@@ -69,6 +69,7 @@ struct PubCommand {
   std::vector<std::pair<std::string, std::string>> headers;
   std::string key;
   AckLevel ack = AckLevel::kAccepted;
+  std::string idempotency_key;
 };
 
 // How sub and fetch print a message, unless it is JSON.

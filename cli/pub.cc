@@ -31,6 +31,8 @@ class PubRun {
 
  private:
   PublishOptions OptionsOf(bool want_counts) const;
+  // Gives one of several messages an idempotency key of its own, so that the command can be rerun.
+  void SetKeyOf(uint64_t number, PublishOptions& options) const;
   int PublishOne(std::string_view payload);
   // Messages go out without waiting for each other's outcome; the library batches what gathers.
   int PublishCount(std::string_view payload);
@@ -72,9 +74,15 @@ PublishOptions PubRun::OptionsOf(bool want_counts) const {
   options.ack = command_.ack;
   options.headers = command_.headers;
   options.key = command_.key;
+  options.idempotency_key = command_.idempotency_key;
   options.timeout = Millis(global_.timeout);
   options.want_counts = want_counts && command_.ack != AckLevel::kNone;
   return options;
+}
+
+void PubRun::SetKeyOf(uint64_t number, PublishOptions& options) const {
+  if (command_.idempotency_key.empty()) return;
+  options.idempotency_key = fmt::format("{}:{}", command_.idempotency_key, number);
 }
 
 int PubRun::PublishOne(std::string_view payload) {
@@ -111,8 +119,9 @@ void PubRun::NoteLine(PublishOutcome outcome, uint64_t number) {
 }
 
 int PubRun::PublishCount(std::string_view payload) {
-  const PublishOptions options = OptionsOf(false);
+  PublishOptions options = OptionsOf(false);
   for (uint64_t i = 0; i < command_.count; ++i) {
+    SetKeyOf(i + 1, options);
     client_->Publish(command_.topic, payload, options,
                      [this](const PublishOutcome& outcome) { Note(outcome); });
     progress_.Show(
@@ -122,10 +131,11 @@ int PubRun::PublishCount(std::string_view payload) {
 }
 
 int PubRun::PublishLines() {
-  const PublishOptions options = OptionsOf(global_.json);
+  PublishOptions options = OptionsOf(global_.json);
   TextLines lines(stdin, command_.raw);
   std::string line;
   for (uint64_t number = 1; lines.Next(line); ++number) {
+    SetKeyOf(number, options);
     client_->Publish(command_.topic, line, options, [this, number](const PublishOutcome& outcome) {
       NoteLine(outcome, number);
       if (global_.json) Print(OutcomeJson(outcome, number));

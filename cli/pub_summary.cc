@@ -18,6 +18,8 @@ void PubSummary::Add(const PublishOutcome& outcome) {
   switch (outcome.kind) {
     case PublishOutcome::Kind::kOk:
       ++ok;
+      idempotent += outcome.idempotent() ? 1 : 0;
+      duplicates += outcome.duplicate() ? 1 : 0;
       break;
     case PublishOutcome::Kind::kFailed:
       ++failed;
@@ -30,8 +32,10 @@ void PubSummary::Add(const PublishOutcome& outcome) {
 
 std::string SummaryText(const PubSummary& summary) {
   const uint64_t all = summary.ok + summary.failed + summary.unknown;
-  return fmt::format("{} messages in {:.2f} s: {} ok, {} failed, {} unknown", all, summary.seconds,
-                     summary.ok, summary.failed, summary.unknown);
+  const std::string duplicates =
+      summary.duplicates == 0 ? "" : fmt::format(" ({} already stored)", summary.duplicates);
+  return fmt::format("{} messages in {:.2f} s: {} ok{}, {} failed, {} unknown", all, summary.seconds,
+                     summary.ok, duplicates, summary.failed, summary.unknown);
 }
 
 std::string SummaryJson(const PubSummary& summary) {
@@ -54,6 +58,7 @@ std::string SummaryJson(const PubSummary& summary) {
       .Number("failed", summary.failed)
       .Number("unknown", summary.unknown)
       .Decimal("seconds", summary.seconds, 3);
+  if (summary.idempotent != 0) json.Number("duplicates", summary.duplicates);
   return json.Line();
 }
 

@@ -14,6 +14,9 @@ namespace belfry::cli {
 
 struct PubSummary {
   uint64_t ok = 0;
+  // Of those that are OK.
+  uint64_t idempotent = 0;
+  uint64_t duplicates = 0;
   uint64_t failed = 0;
   uint64_t unknown = 0;
   // What every message achieved; kNone if they differ, or one was not OK.

@@ -42,6 +42,10 @@ int RunPut(const GlobalOptions& global, const PutCommand& command) {
       !PrintBlock(global.json ? ChangeJson(outcome) : ChangeText(outcome))) {
     return Fail(kCannotWrite);
   }
+  // The text of an increment is only its sum, for scripts.
+  if (outcome.duplicate() && outcome.sum && !global.json) {
+    Remark("# duplicate: this is the sum of the first increment with this idempotency key");
+  }
   return outcome.ok() ? 0 : Fail(problem);
 }
 

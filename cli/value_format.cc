@@ -39,6 +39,7 @@ std::string ValueJson(const MessageFields& value) {
 std::string ChangeText(const AddOutcome& outcome) {
   if (outcome.sum) return fmt::format("{}", *outcome.sum);
   const std::string id = outcome.position ? ", id " + MessageId(*outcome.position) : "";
+  if (outcome.duplicate()) return "ok: duplicate, already stored" + id;
   return fmt::format("ok: {}{}", AchievedName(outcome.achieved).value_or("sent"), id);
 }
 

@@ -195,6 +195,18 @@ constexpr Entry kEntries[] = {
      "the node that runs the consumer group is unresponsive, or cannot read or write the group's "
      "state; retry, and check belfry status",
      true},
+    // Within an hour, the same user has stored another payload, message key or increment in this
+    // topic with this idempotency key.
+    {ErrorCode::kIdempotencyKeyReused, "IDEMPOTENCY_KEY_REUSED",
+     "the idempotency key was already used for a different message; use one key per message",
+     false},
+    // Live and in-memory topics would forget the key in a failover.
+    {ErrorCode::kNoIdempotency, "NO_IDEMPOTENCY",
+     "idempotency keys require a persistent topic; omit the key, or run belfry topic set TOPIC "
+     "--replay disk",
+     false},
+    {ErrorCode::kBadIdempotencyKey, "BAD_IDEMPOTENCY_KEY",
+     "the idempotency key exceeds 256 bytes; use a shorter key, or its hash", false},
     // A publish is FAILED if it was never sent, and UNKNOWN otherwise.
     {ErrorCode::kClientClosed, "CLIENT_CLOSED", "the client was closed", false},
     // A publish is FAILED if it was never sent, and UNKNOWN otherwise.

@@ -64,6 +64,10 @@ enum class ErrorCode : uint32_t {
   kBadGroup = 41,
   kNoGroup = 42,
   kGroupUnavailable = 43,
+  // Operation errors: idempotency keys. The message was not stored.
+  kIdempotencyKeyReused = 44,
+  kNoIdempotency = 45,
+  kBadIdempotencyKey = 46,
   // Client errors: raised by the client library.
   kClientClosed = 100,
   kTimeout = 101,

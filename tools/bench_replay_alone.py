@@ -14,12 +14,31 @@ RESTART_PAYLOAD_BYTES = 1024
 MIB = 2**20
 
 
-def store(bench, server, topic, messages, size, topics=1, publishers=4):
+def store(bench, server, topic, messages, size, topics=1, publishers=4, more=()):
     result = bench.load("load-store", server, "--replay", "--topic", topic, "--messages", messages, "--size", size,
-                        "--readers", 0, "--topics", topics, "--publishers", publishers)
+                        "--readers", 0, "--topics", topics, "--publishers", publishers, *more)
     if result["published"] != messages:
         bench.say(f"FLAWED: {messages - result['published']} of {messages} were not stored")
     return result
+
+
+def keys(bench):
+    messages = bench.options.messages
+    server = bench.servers.belfry_with_replay("keys", bench.options.bin)
+    rates = {"without": [], "with": []}
+    for turn in range(1, bench.options.rounds + 1):
+        for name, more in (("without", ()), ("with", ("--idempotency-keys",))):
+            result = store(bench, server, f"bench.sync.{name}.{turn}", messages, 128, more=more)
+            rates[name].append(result["publishes_per_s"])
+        bench.say(f"keys {turn}/{bench.options.rounds} {rates['without'][-1]:,.0f} stored/s without, "
+                  f"{rates['with'][-1]:,.0f} with keys")
+        bench.out({"type": "run", "scenario": "keys", "round": turn, "messages": messages,
+                   "keys": bench.store_metrics(server, "idempotency_keys_total")[0],
+                   "publishes_per_s_without": rates["without"][-1], "publishes_per_s_with": rates["with"][-1]})
+    bench.servers.kill(server)
+    without, keyed = (statistics.median(rates[name]) for name in ("without", "with"))
+    return [Figure(f"stored, sync: with idempotency keys ({keyed:,.0f}/s) / without ({without:,.0f}/s)",
+                   keyed / without)]
 
 
 def live(bench, server):

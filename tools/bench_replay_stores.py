@@ -80,6 +80,7 @@ SCENARIOS = {scenario.name: scenario for scenario in (
 
 # What is measured on Belfry alone.
 ALONE = {
+    "keys": "at full speed, with an idempotency key for each message",
     "behind": "a reader far behind catches up while other subscribers receive live messages",
     "restart": "from kill -9 with a long log to the first publish result",
     "idle": "memory of idle topics",

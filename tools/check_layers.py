@@ -76,7 +76,8 @@ FORBIDDEN = {
 # folders that mirror nothing (support, integration, ...) may include everything but what NOT_IN says.
 LIBRARIES = {
     "nghttp2": (r"nghttp2/", ["net/rpc"]),
-    "OpenSSL": (r"openssl/", ["net/rpc", "net/http", "broker/auth", "client-lib/src/on_load.cc"]),
+    "OpenSSL": (r"openssl/", ["net/rpc", "net/http", "broker/auth", "broker/core/message/idempotency_key.cc",
+                              "client-lib/src/on_load.cc"]),
     "RocksDB": (r"rocksdb/", ["broker/store", "broker/replicas/disk"]),
     "xxHash": (r"xxhash\.h$", ["broker/store", "broker/replicas/disk"]),
     "prometheus-cpp": (r"prometheus/", ["broker/observability"]),

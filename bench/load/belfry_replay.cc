@@ -28,11 +28,11 @@ std::string WhatToConfigure(const std::string& topic) {
 class BelfryReplaySystem::Wire final : public DurableWire {
  public:
   Wire(const ReplayPlan& plan, uint32_t index, std::unique_ptr<Client> client,
-       Settlements& settlements, Duration timeout, const std::string& ttl)
-      : plan_(plan), index_(index), settlements_(settlements), client_(std::move(client)) {
+       Settlements& settlements, Duration timeout, const ValuesLoad& values)
+      : plan_(plan), index_(index), has_keys_(values.idempotency_keys), settlements_(settlements), client_(std::move(client)) {
     options_.ack = plan.load().stored ? AckLevel::kStored : AckLevel::kAccepted;
     options_.timeout = Millis(timeout);
-    if (!ttl.empty()) options_.headers.emplace_back("belfry-ttl", ttl);
+    if (!values.ttl.empty()) options_.headers.emplace_back("belfry-ttl", values.ttl);
     first_ = options_;
     first_.ack = AckLevel::kStored;
     for (uint32_t topic = 0; topic < plan.load().topics; ++topic) {
@@ -45,6 +45,7 @@ class BelfryReplaySystem::Wire final : public DurableWire {
   void Publish(uint32_t topic, uint64_t number, std::string_view payload) override {
     PublishOptions& options = number == 0 ? first_ : options_;
     if (plan_.load().keys != 0) options.key = plan_.KeyOf(index_, number);
+    if (has_keys_) options.idempotency_key = fmt::format("{}-{}", index_, number);
     if (plan_.Window() == 1) {
       return Take(number, client_->PublishAndWait(topics_[topic], payload, options));
     }
@@ -72,6 +73,7 @@ class BelfryReplaySystem::Wire final : public DurableWire {
 
   const ReplayPlan& plan_;
   const uint32_t index_;
+  const bool has_keys_;
   Settlements& settlements_;
   std::vector<std::string> topics_;
   PublishOptions options_;
@@ -99,7 +101,7 @@ Status BelfryReplaySystem::Connect(const ReplayPlan& plan, const AllSettlements&
     auto client = MakeClient(door_, std::move(options));
     if (!client.ok()) return client.status();
     wires_.push_back(std::make_unique<Wire>(plan, i, *std::move(client), *settlements[i], patience,
-                                            values_.ttl));
+                                            values_));
   }
   for (uint32_t i = 0; i < plan.load().readers; ++i) {
     auto client = MakeClient(door_, door_.options(wires_.size() + i));

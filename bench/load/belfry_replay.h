@@ -27,6 +27,8 @@ struct ValuesLoad {
   uint64_t get_batch = 0;
   // The header belfry-ttl of each message. Empty: values do not expire.
   std::string ttl;
+  // Each message has an idempotency key of its own.
+  bool idempotency_keys = false;
 };
 
 // Clients are numbered: the publishers, then the readers.

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The pure core: no nghttp2, Asio, protobuf or store is linked here, so that simulation can drive it.
 belfry_library(belfry_core
-  SOURCES message/delivery_timer.cc message/gap.cc message/memory_budget.cc message/memory_pools.cc message/message_encoder.cc message/parcel_builder.cc message/record.cc
+  SOURCES message/delivery_timer.cc message/gap.cc message/idempotency_key.cc message/memory_budget.cc message/memory_pools.cc message/message_encoder.cc message/parcel_builder.cc message/record.cc
           message/record_group.cc message/record_run.cc message/value_change.cc
           node/interest_entry.cc node/interest_table.cc node/session_directory.cc
           routing/fanout.cc routing/key_parking.cc routing/outbox.cc routing/outboxes.cc
@@ -16,4 +16,4 @@ belfry_library(belfry_core
           session/move_in.cc session/move_out.cc session/outgoing_moves.cc session/standbys.cc session/topic_shares.cc
           batch_publisher.cc broker.cc commit_dispatcher.cc history.cc node_news.cc routing_fence.cc
   DEPS belfry_common belfry_rights belfry_topic belfry_wire absl::btree absl::flat_hash_map
-       absl::flat_hash_set)
+       absl::flat_hash_set OpenSSL::Crypto)

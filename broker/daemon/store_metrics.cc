@@ -76,6 +76,11 @@ void AddStoreMetrics(observability::MetricsPage& page, const StoreHost& host) {
   all.Counter("belfry_store_duplicates_total",
               "Retried messages that were deduplicated because they were already stored.",
               &StoreStats::duplicates);
+  all.Counter("belfry_store_idempotency_keys_total", "Idempotency keys written to the store.",
+              &StoreStats::idempotency_keys);
+  all.Counter("belfry_store_idempotency_keys_expired_total",
+              "Idempotency keys deleted from the store after their hour.",
+              &StoreStats::expired_idempotency_keys);
   all.Counter("belfry_store_refused_full_total",
               "Messages refused with STORE_FULL because the store had no space.",
               &StoreStats::refused_full);

@@ -6,9 +6,11 @@
 // Threads: Immutable; a function of its arguments.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "broker/core/replay/message_log.h"
+#include "broker/store/idempotency_entry.h"
 #include "broker/store/latest_values.h"
 #include "broker/store/producer_window.h"
 
@@ -26,8 +28,11 @@ struct AppendPlan {
 
 // `base` is the topic's next offset. Window none: nothing is known about the producer. Values none:
 // the topic keeps none. `lacks_memory`: new messages are refused, except for removals of entries.
+// `keys` has an entry for each of the append's idempotency keys, and records those that the append
+// uses; it is empty if the log keeps no keys.
 AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, core::Offset base,
-                      LatestValues* values = nullptr, bool lacks_memory = false);
+                      LatestValues* values = nullptr, bool lacks_memory = false,
+ std::span<IdempotencyEntry* const> keys = {});
 
 // All of it ends with this error: certainly nothing of it is stored.
 core::Settled RefuseAppend(const core::Append& append, ErrorCode error);

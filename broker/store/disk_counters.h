@@ -21,6 +21,8 @@ struct DiskCounters {
   Counter synced_groups{0};
   Counter sync_ns{0};
   Counter duplicates{0};
+  Counter idempotency_keys{0};
+  Counter expired_idempotency_keys{0};
   Counter refused_full{0};
   Counter refused_busy{0};
   Counter queued{0};
@@ -46,6 +48,8 @@ struct DiskCounters {
                      .synced_groups = synced_groups,
                      .sync_time = Duration(static_cast<int64_t>(sync_ns)),
                      .duplicates = duplicates,
+.idempotency_keys = idempotency_keys,
+.expired_idempotency_keys = expired_idempotency_keys,
                      .refused_full = refused_full,
                      .refused_busy = refused_busy,
                      .queued = queued,

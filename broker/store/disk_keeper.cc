@@ -109,10 +109,11 @@ void DiskKeeper::Pass() {
   TrimDueTopics(now_us);
   RemoveExpired();
   if (auto logs = empty_.Step(clock_.SinceBoot()); !logs.empty()) forget_(std::move(logs));
-  std::vector<std::string> idle = sweep_.Step(now_us);
+  std::vector<std::string> idle = sweep_.Step(now_us, counters_.idempotency_keys);
   if (!idle.empty()) {
     writer_.Review([this, now_us, idle = std::move(idle)](rocksdb::WriteBatch& batch) {
-      for (const std::string& producer : idle) store::Forget(store_, batch, producer, now_us);
+      DiskCounters::Add(counters_.expired_idempotency_keys,
+                        store::Forget(store_, batch, idle, now_us));
     });
   }
   std::vector<Ref<DiskTopic>> deleted;

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Finds producers that have long been gone: each client process is one, so without end they would
-// fill the disk. A producer is known for a week after what it stored last on a topic; a message
-// that it repeats later than that would be stored again.
+// Finds the producers that have long been gone, and the idempotency keys that have expired. Each
+// client process is a producer, so their rows would otherwise fill the disk. A producer is kept for
+// a week after its last message to a topic; a message that it repeats later is stored again.
 //
-// It goes through all producers, a little at each step: 5,000 rows, so that a million of them take
-// minutes, and no step takes long. Then it rests for an hour.
+// A round goes through all rows, 5,000 at each step, so that no step takes long, and is followed by
+// an hour's rest. While some key may have expired, each new key adds four rows to the next step,
+// even during the rest. At a steady rate, expired keys are then at most a seventh of the live ones.
 //
 // Threads: Confined to its owner. Errors: rows that cannot be read are left alone.
 #pragma once
@@ -14,6 +15,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -26,21 +28,29 @@ class ProducerSweep {
   static constexpr std::chrono::microseconds kKept = std::chrono::hours(7 * 24);
   static constexpr std::chrono::microseconds kRest = std::chrono::hours(1);
   static constexpr size_t kRowsPerStep = 5000;
+  static constexpr size_t kRowsPerNewKey = 4;
 
   explicit ProducerSweep(RocksStore& store) : store_(store) {}
 
-  // The prefixes of producers that may be forgotten, as of now.
-  std::vector<std::string> Step(int64_t now_unix_us);
+  // Returns the prefixes of the producers that may be forgotten now. `keys_stored` counts the
+  // idempotency keys that the store has written.
+  std::vector<std::string> Step(int64_t now_unix_us, uint64_t keys_stored = 0);
 
  private:
   RocksStore& store_;
-  // Where the next step goes on, and not before.
+  // Where the next step begins. Empty between rounds.
   std::string next_{};
   int64_t rests_until_us_ = 0;
+  uint64_t keys_stored_ = 0;
+  // No key expires before this time, as the last round found.
+  int64_t keys_due_us_ = 0;
+  // The same for the round that is under way.
+  int64_t next_keys_due_us_ = 0;
 };
 
-// Removes all rows of a producer, by its prefix, unless it has stored something since that Step.
-void Forget(RocksStore& store, rocksdb::WriteBatch& batch, const std::string& producer,
-            int64_t now_unix_us);
+// Removes all rows of these producers, except of those that have stored something since that Step.
+// Returns how many of the removed rows were idempotency keys.
+size_t Forget(RocksStore& store, rocksdb::WriteBatch& batch, std::span<const std::string> producers,
+              int64_t now_unix_us);
 
 }  // namespace belfry::store

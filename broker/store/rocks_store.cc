@@ -173,6 +173,17 @@ rocksdb::ColumnFamilyOptions FamilyOptions(const std::shared_ptr<rocksdb::Cache>
   return options;
 }
 
+// For a family in which most lookups miss.
+rocksdb::ColumnFamilyOptions WithFilters(rocksdb::ColumnFamilyOptions options) {
+  auto table = *options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(/*bits_per_key=*/10));
+  // In parts, because the filter of a whole table may be larger than the cache.
+  table.partition_filters = true;
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  return options;
+}
+
 // Each change of a value looks up its key. Filters save the search of memtables and tables that
 // lack the key. Tables of level 0 are not compressed: most of their bytes are rows of the journal
 // (recent_values.h) that the first merge drops.
@@ -181,15 +192,9 @@ rocksdb::ColumnFamilyOptions FamilyOptions(const std::shared_ptr<rocksdb::Cache>
 // aborts after the values of a topic were deleted as a range.
 rocksdb::ColumnFamilyOptions ForValues(rocksdb::ColumnFamilyOptions options) {
   options.compression_per_level = {rocksdb::kNoCompression, options.compression};
-  auto table = *options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(/*bits_per_key=*/10));
-  // In parts, because the filter of a whole table may be larger than the cache.
-  table.partition_filters = true;
-  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.01;
-  return options;
+  return WithFilters(std::move(options));
 }
 
 // RocksDB 7.8 writes and parses its OPTIONS file once for each family that DB::Open creates, which
@@ -405,9 +410,8 @@ StatusOr<std::unique_ptr<RocksStore>> RocksStore::TryOpen(const std::string& pat
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, FamilyOptions(cache, sizes, false));
   families.emplace_back("batches", FamilyOptions(cache, sizes, true));
-  for (const char* name : {"topics", "producers"}) {
-    families.emplace_back(name, FamilyOptions(cache, sizes, false));
-  }
+  families.emplace_back("topics", FamilyOptions(cache, sizes, false));
+  families.emplace_back("producers", WithFilters(FamilyOptions(cache, sizes, false)));
   families.emplace_back("state", ForValues(FamilyOptions(cache, sizes, false)));
   std::unique_ptr<RocksStore> store(new RocksStore());
   store->cache_ = cache;

@@ -25,6 +25,8 @@
 //   column family producers: the last 256 batches of each, in a ring
 //     key      = topic:8 size:2 producer slot:1       slot = number mod 256
 //     row      = number:8 pushed_out:8 time:8 base:8 runs:4 (first:8 count:4)*runs
+//     An idempotency key is the producer "K" name:16 with one batch. Its pushed_out is the sum, and
+//     its one run has the content digest as first, and a count of 1 if there is a sum, otherwise 0.
 //
 //   column family state
 //     "format"   = version:4 store:8
@@ -67,6 +69,8 @@ namespace {
 constexpr uint8_t kBatchVersion = 1;
 constexpr size_t kBatchHeadSize = 4 + 8 * 3 + 4 + 8 * 3;
 constexpr size_t kChecksumSize = 8;
+// The id of a real producer has 16 bytes, so it cannot be this tag with a name.
+constexpr std::string_view kIdempotencyTag = "K";
 constexpr std::string_view kMovedPrefix = "moved";
 constexpr std::string_view kMovedAheadPrefix = "ahead";
 constexpr std::string_view kRemovedPrefix = "removed";
@@ -317,6 +321,36 @@ std::optional<ProducerRow> DecodeProducer(std::string_view key, std::string_view
     row.batch.sequences.push_back({.first = first, .count = reader.Take<uint32_t>()});
   }
   if (!reader.complete()) return std::nullopt;
+  return row;
+}
+
+std::string IdempotencyRowKey(uint64_t topic, const core::IdempotencyKey::Name& name) {
+  return ProducerKey(topic, std::string(kIdempotencyTag).append(name.data(), name.size()), 1);
+}
+
+bool IsIdempotencyRowKey(std::string_view key) {
+  BytesReader reader(key);
+  reader.Take<uint64_t>();
+  const std::string_view producer = reader.TakeBytes(reader.Take<uint16_t>());
+  return producer.size() == kIdempotencyTag.size() + sizeof(core::IdempotencyKey::Name) &&
+         producer.starts_with(kIdempotencyTag);
+}
+
+std::string EncodeIdempotency(std::string_view key, const IdempotencyRow& row) {
+  const core::SequenceRun run = {.first = row.first.content, .count = row.first.sum ? 1U : 0U};
+  return EncodeProducer(key, {.number = 1,
+                              .pushed_out = static_cast<uint64_t>(row.first.sum.value_or(0)),
+                              .time_unix_us = row.time_unix_us,
+                              .batch = {.sequences = {run}, .base = row.first.offset}});
+}
+
+std::optional<IdempotencyRow> DecodeIdempotency(std::string_view key, std::string_view value) {
+  const std::optional<ProducerRow> producer = DecodeProducer(key, value);
+  if (!producer || producer->batch.sequences.size() != 1) return std::nullopt;
+  const core::SequenceRun& run = producer->batch.sequences.front();
+  IdempotencyRow row = {.time_unix_us = producer->time_unix_us,
+                        .first = {.content = run.first, .offset = producer->batch.base}};
+  if (run.count != 0) row.first.sum = static_cast<int64_t>(producer->pushed_out);
   return row;
 }
 

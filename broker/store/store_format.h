@@ -21,6 +21,7 @@
 #include "broker/core/replay/message_log.h"
 #include "broker/core/replay/replay_topic.h"
 #include "broker/core/replay/topic_settings.h"
+#include "broker/store/idempotency_entry.h"
 #include "broker/store/producer_window.h"
 
 namespace belfry::store {
@@ -117,6 +118,15 @@ std::string ProducerKey(uint64_t topic, std::string_view producer, uint64_t numb
 std::string_view ProducerOfKey(std::string_view key);
 std::string EncodeProducer(std::string_view key, const ProducerRow& row);
 std::optional<ProducerRow> DecodeProducer(std::string_view key, std::string_view value);
+// An idempotency key has the row of a producer, which older releases copy and sweep unread.
+struct IdempotencyRow {
+  int64_t time_unix_us = 0;
+  FirstPublish first{};
+};
+std::string IdempotencyRowKey(uint64_t topic, const core::IdempotencyKey::Name& name);
+bool IsIdempotencyRowKey(std::string_view key);
+std::string EncodeIdempotency(std::string_view key, const IdempotencyRow& row);
+std::optional<IdempotencyRow> DecodeIdempotency(std::string_view key, std::string_view value);
 
 // Column family `state`.
 inline constexpr std::string_view kFormatKey = "format";

@@ -25,6 +25,9 @@ struct StoreStats {
   Duration sync_time{0};
   // Records that were stored already.
   uint64_t duplicates = 0;
+  // Idempotency keys that were stored, and that were deleted after their hour.
+  uint64_t idempotency_keys = 0;
+  uint64_t expired_idempotency_keys = 0;
   uint64_t refused_full = 0;
   uint64_t refused_busy = 0;
   // Appends that wait for the writer.

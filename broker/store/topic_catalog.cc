@@ -485,7 +485,7 @@ core::ReplayCatalog::Entry TopicCatalog::Open(std::string_view topic) {
     if (rules() != now) continue;
     if (settings.replay == ReplayKind::kNone) return {};
     if (store == nullptr) return {.error = ErrorCode::kStoreOffline, .replay = true};
-    return {.topic = made, .replay = true, .keeps_values = settings.keys != 0};
+    return {.topic = made, .replay = true, .in_memory = settings.replay == ReplayKind::kMemory, .keeps_values = settings.keys != 0};
   }
   return {.error = ErrorCode::kStoreBusy, .replay = true};
 }

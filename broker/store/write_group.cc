@@ -50,7 +50,11 @@ namespace {
 std::optional<ProducerWindow> LoadWindow(RocksStore& store, uint64_t topic,
                                          std::string_view producer) {
   const std::string prefix = ProducerPrefix(topic, producer);
-  const rocksdb::ReadOptions options = CheckedReads();
+  // Without a bound, the iterator could step over millions of expired idempotency keys.
+  const std::string end = prefix + "\xff\xff";
+  const rocksdb::Slice bound(end);
+  rocksdb::ReadOptions options = CheckedReads();
+  options.iterate_upper_bound = &bound;
   const std::unique_ptr<rocksdb::Iterator> row(store.db().NewIterator(options, store.producers()));
   std::map<uint64_t, ProducerRow> rows;
   for (row->Seek(SliceOf(prefix)); row->Valid(); row->Next()) {
@@ -79,6 +83,7 @@ WriteGroup::WriteGroup(const Around& around, uint64_t sequence, size_t bytes)
     : around_(around),
       sequence_(sequence),
       values_(around.store, around.recent),
+      keys_(around.store),
       batch_(RocksStore::NewBatch(bytes)),
       before_(sequence) {}
 
@@ -117,8 +122,10 @@ void WriteGroup::Append(core::Append append) {
     values.emplace(around_.store, *topic, settings->keys, around_.clock.WallUnixMicros(),
                    values_.Prepare(topic, append.records), around_.changed.holders());
   }
-  AppendPlan plan =
-      PlanAppend(std::move(append), window, topic->end.head, values ? &*values : nullptr);
+  const std::vector<IdempotencyEntry*> keys = LoadKeys(topic->id(), append);
+  AppendPlan plan = PlanAppend(std::move(append), window, topic->end.head,
+                               values ? &*values : nullptr, /*lacks_memory=*/false, keys);
+  if (!keys.empty()) DiskCounters::Add(around_.counters.idempotency_keys, keys_.Write(batch_));
   DiskCounters::Add(around_.counters.duplicates, plan.duplicates);
 
   const size_t bytes = core::FramedBytesOf(plan.records);
@@ -163,6 +170,18 @@ const ProducerWindow* WriteGroup::Window(uint64_t topic, const std::string& prod
   around_.damaged.Warn("producer deduplication state is corrupt; its messages end as UNKNOWN",
                        {{"topic_id", topic}, {"producer", producer}});
   return nullptr;
+}
+
+std::vector<IdempotencyEntry*> WriteGroup::LoadKeys(uint64_t topic, const core::Append& append) {
+  if (append.idempotency_keys.empty()) return {};
+  std::vector<IdempotencyEntry*> keys =
+      keys_.Load(topic, append.idempotency_keys, around_.times.NowMicros());
+  if (std::ranges::count(keys, IdempotencyEntry::State::kDamaged, &IdempotencyEntry::state) != 0) {
+    DiskCounters::Add(around_.counters.damaged_reads);
+    around_.damaged.Warn("a stored idempotency key is corrupt; its messages end as UNKNOWN",
+                         {{"topic_id", topic}});
+  }
+  return keys;
 }
 
 void WriteGroup::Encode(Pending& pending) {

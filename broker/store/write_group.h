@@ -19,6 +19,7 @@
 #include "broker/store/disk_counters.h"
 #include "broker/store/disk_topic.h"
 #include "broker/store/disk_values.h"
+#include "broker/store/idempotency_rows.h"
 #include "broker/store/producer_cache.h"
 #include "broker/store/rocks_store.h"
 #include "broker/store/storage_times.h"
@@ -85,6 +86,7 @@ class WriteGroup {
   Pending& PendingOf(const Ref<DiskTopic>& topic, size_t bytes, bool sync);
   // None: what is stored of the producer cannot be read.
   const ProducerWindow* Window(uint64_t topic, const std::string& producer);
+  std::vector<IdempotencyEntry*> LoadKeys(uint64_t topic, const core::Append& append);
   void EncodePending();
   void Encode(Pending& pending);
 
@@ -92,6 +94,7 @@ class WriteGroup {
   uint64_t sequence_;
   bool tells_stored_ = false;
   ValueChanges values_;
+  IdempotencyRows keys_;
   bool times_changed_ = false;
   rocksdb::WriteBatch batch_;
   std::vector<Pending> pending_;

@@ -20,7 +20,7 @@ size_t HeaderSize(const std::pair<std::string, std::string>& header) {
 }
 
 bool WantsOutcome(const PublishOptions& options) {
-  return options.want_counts || options.ack > AckLevel::kAccepted;
+  return options.want_counts || AckOf(options) > AckLevel::kAccepted;
 }
 
 void AppendHead(uint32_t field, size_t bytes, std::string* out) {
@@ -45,6 +45,7 @@ void AppendVarint(uint32_t field, uint64_t value, std::string* out) {
 }  // namespace
 
 AckLevel AckOf(const PublishOptions& options) {
+  if (!options.idempotency_key.empty()) return std::max(options.ack, AckLevel::kStored);
   return options.want_counts ? std::max(options.ack, AckLevel::kAccepted) : options.ack;
 }
 
@@ -60,6 +61,9 @@ size_t PublishSize(std::string_view topic, std::string_view payload,
     size += VarintFieldSize(wire::kPublishAckField, static_cast<uint64_t>(ack));
   }
   if (WantsOutcome(options)) size += VarintFieldSize(wire::kPublishWantOutcomeField, 1);
+  if (!options.idempotency_key.empty()) {
+    size += BytesFieldSize(wire::kPublishIdempotencyKeyField, options.idempotency_key.size());
+  }
   return size;
 }
 
@@ -78,6 +82,9 @@ void AppendPublish(std::string_view topic, std::string_view payload, const Publi
     AppendVarint(wire::kPublishAckField, static_cast<uint64_t>(ack), out);
   }
   if (WantsOutcome(options)) AppendVarint(wire::kPublishWantOutcomeField, 1, out);
+  if (!options.idempotency_key.empty()) {
+    AppendBytes(wire::kPublishIdempotencyKeyField, options.idempotency_key, out);
+  }
 }
 
 }  // namespace belfry::client

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Publish      = { 1: topic, 2: payload, 3: Header*, 4: key, 5: ack, 6: want_outcome }
+// Publish      = { 1: topic, 2: payload, 3: Header*, 4: key, 5: ack, 6: want_outcome,
+//                  7: idempotency_key }
 // PublishBatch = { …, 3: Publish* }: one such field is what a message takes in a frame.
 //
 // Threads: Thread-safe, pure functions.
@@ -17,7 +18,8 @@ namespace belfry::client {
 
 inline constexpr uint32_t kPublishesField = 3;
 
-// Counts come with the broker's answer, so who wants them waits for it.
+// Counts come with the broker's answer, so who wants them waits for it. An idempotency key implies
+// kStored.
 AckLevel AckOf(const PublishOptions& options);
 
 // Of the Publish, without its field's head.

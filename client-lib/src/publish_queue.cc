@@ -60,15 +60,18 @@ AddOutcome FromWire(const v1::PublishOutcome& wire_outcome) {
   if (wire_outcome.has_sum()) outcome.sum = wire_outcome.sum();
   if (outcome.kind != PublishOutcome::Kind::kOk) {
     outcome.error = ReasonFromWire(wire_outcome.error());
+  } else if (wire_outcome.idempotent()) {
+    outcome.error.retry_after_ms = PublishOutcome::kIdempotentFlag |
+                                   (wire_outcome.duplicate() ? PublishOutcome::kDuplicateFlag : 0);
   }
   return outcome;
 }
 
 // Only the log decides these, after it has looked for an earlier attempt. It also refuses an
 // earlier attempt that arrives later.
-bool IsOfTheValue(const Error& error) {
+bool IsFinal(const Error& error) {
   return error.code == Error::kConditionFailed || error.code == Error::kTooManyKeys ||
-         error.code == Error::kNotANumber;
+         error.code == Error::kNotANumber || error.code == Error::kIdempotencyKeyReused;
 }
 
 }  // namespace
@@ -110,6 +113,9 @@ void PublishQueue::Add(std::string_view topic, std::string_view payload,
     pending.offset = static_cast<uint32_t>(buffer.size());
     pending.size = static_cast<uint32_t>(field_size);
     pending.ack = AckOf(options);
+    if (!options.idempotency_key.empty()) {
+      pending.has_idempotency_key = has_seen_idempotency_key_ = true;
+    }
     pending.done = std::move(done);
     AppendPublish(topic, payload, options, publish_size, &buffer);
   };
@@ -149,6 +155,26 @@ SettledPublish PublishQueue::Refuse(Completion done, Error error) {
   outcome.kind = PublishOutcome::Kind::kFailed;
   outcome.error = std::move(error);
   return {std::move(done), std::move(outcome)};
+}
+
+void PublishQueue::RefuseIdempotencyKeys(std::vector<SettledPublish>* settled) {
+  if (!has_seen_idempotency_key_) return;
+  const auto refuse = [&](Pending& pending, PublishOutcome::Kind kind) {
+    if (pending.settled || !pending.has_idempotency_key) return false;
+    SettleNot(pending, kind,
+              MakeError(ErrorCode::kUnsupported,
+                        "the broker does not support idempotency keys; upgrade it"),
+              settled);
+    return true;
+  };
+  for (Batch& batch : again_) {
+    for (Pending& pending : batch.entries) refuse(pending, PublishOutcome::Kind::kUnknown);
+  }
+  for (Chunk& chunk : chunks_) {
+    for (Pending& pending : chunk.entries) {
+      if (refuse(pending, PublishOutcome::Kind::kFailed)) chunk.settled_bytes += pending.size;
+    }
+  }
 }
 
 std::optional<OutFrame> PublishQueue::TakeFrame(size_t frame_bytes_max,
@@ -364,7 +390,7 @@ void PublishQueue::SettleAs(const Batch& batch, Pending& pending, const AddOutco
   if (pending.settled) return;
   AddOutcome outcome = told;
   // This time it is certainly not there; of the time before nobody can say.
-  if (batch.again && told.kind == PublishOutcome::Kind::kFailed && !IsOfTheValue(told.error)) {
+  if (batch.again && told.kind == PublishOutcome::Kind::kFailed && !IsFinal(told.error)) {
     outcome.kind = PublishOutcome::Kind::kUnknown;
   }
   if (outcome.kind != PublishOutcome::Kind::kFailed) {

@@ -107,6 +107,8 @@ class PublishQueue {
   // Counts a publish that failed before it was added.
   SettledPublish Refuse(Completion done, Error error);
 
+  // Settles the unsent publishes that have an idempotency key, for a broker that would ignore it.
+  void RefuseIdempotencyKeys(std::vector<SettledPublish>* settled);
   // The next frame of at most `frame_bytes_max`, if there is one and the broker may be given more.
   // What is too large for any frame is settled.
   std::optional<OutFrame> TakeFrame(size_t frame_bytes_max, std::vector<SettledPublish>* settled);
@@ -148,6 +150,7 @@ class PublishQueue {
     uint32_t offset = 0;
     uint32_t size = 0;
     AckLevel ack = AckLevel::kAccepted;
+    bool has_idempotency_key = false;
     bool settled = false;
     Completion done;
   };
@@ -239,6 +242,7 @@ class PublishQueue {
   // The highest sequence that has ended UNKNOWN.
   uint64_t abandoned_through_ = 0;
   uint64_t last_id_ = 0;
+  bool has_seen_idempotency_key_ = false;
   size_t bytes_ = 0;
   Instant next_deadline_ = Instant::max();
   PublishCounts counts_;

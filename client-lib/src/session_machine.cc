@@ -173,6 +173,7 @@ std::optional<OutFrame> SessionMachine::NextFrame(Instant now, SessionEffects* e
       frame = subscriptions_.NextFrame(limit, frame_bytes_max_, &effects->too_large);
       // A single message may be larger than a usual frame.
       if (!frame) {
+        if (!takes_idempotency_keys_) publishes_.RefuseIdempotencyKeys(&effects->settled);
         frame = publishes_.TakeFrame(frame_bytes_max_, &effects->settled);
         publishes_in_flight_ = frame.has_value();
       }
@@ -233,6 +234,7 @@ std::optional<bool> SessionMachine::OnWelcome(const v1::Welcome& welcome, Instan
   const v1::Limits& limits = welcome.limits();
   payload_bytes_max_ = limits.payload_bytes() > 0 ? limits.payload_bytes() : kPayloadBytesUnknown;
   frame_bytes_max_ = limits.frame_bytes() > 0 ? limits.frame_bytes() : kFrameBytesUnknown;
+  takes_idempotency_keys_ = welcome.idempotency_keys();
 
   const bool resumed = welcome.resumed() && !resume_token_.empty();
   if (resumed) {

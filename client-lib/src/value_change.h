@@ -27,6 +27,7 @@ inline PublishOptions ChangeOf(std::string_view key, const PutOptions& put,
   options.key = key;
   options.timeout = put.timeout;
   options.headers = put.headers;
+  options.idempotency_key = put.idempotency_key;
   if (put.if_absent) options.headers.emplace_back("belfry-if", "absent");
   if (put.if_value) options.headers.emplace_back("belfry-if", MessageId(*put.if_value));
   // Without it a topic that keeps no values would take the message.

@@ -96,6 +96,8 @@ bool PublishView::Parse(std::string_view bytes, PublishView* publish) {
       } else {
         publish->want_outcome = value != 0;
       }
+    } else if (field == kPublishIdempotencyKeyField && type == WireType::kBytes) {
+      if (!reader.ReadBytes(&publish->idempotency_key)) return false;
     } else if (!ReadCommonField(reader, field, type, publish, &headers)) {
       return false;
     }

@@ -23,6 +23,7 @@ inline constexpr uint32_t kMessageTimeField = 5;
 inline constexpr uint32_t kMessagePublisherField = 6;
 inline constexpr uint32_t kPublishAckField = 5;
 inline constexpr uint32_t kPublishWantOutcomeField = 6;
+inline constexpr uint32_t kPublishIdempotencyKeyField = 7;
 inline constexpr uint32_t kHeaderKeyField = 1;
 inline constexpr uint32_t kHeaderValueField = 2;
 
@@ -89,6 +90,9 @@ struct PublishView {
   // As belfry.v1.AckLevel; a value this release does not know is passed on as it is.
   uint32_t ack = 0;
   bool want_outcome = false;
+  // Not on the wire: a topic that cannot honour `idempotency_key` ignores it instead of refusing it.
+  bool idempotency_optional = false;
+  std::string_view idempotency_key{};
 
   static bool Parse(std::string_view bytes, PublishView* publish);
 };

@@ -9,7 +9,9 @@ import { bin, eventually, freePorts, HOST, root } from '../integration/node/supp
 import { ANY, Ledger } from './ledger.mjs';
 
 const SUBSCRIBERS = ['node', 'python', 'cpp', 'plain'];
-const RECEIVERS = { live: SUBSCRIBERS, stored: SUBSCRIBERS, counted: ['plain'], packet: ['ann', 'ben'], request: ANY, call: ANY, job: ANY, long: ANY };
+const RECEIVERS = {
+  live: SUBSCRIBERS, stored: SUBSCRIBERS, keyed: SUBSCRIBERS, counted: ['plain'], packet: ['ann', 'ben'], request: ANY, call: ANY, job: ANY, long: ANY,
+};
 const SETTINGS = [`listen.redis=${HOST}:0`, `listen.web=${HOST}:0`, 'session.drain_window=4s'];
 // The sizes of the rounds, which repeat.
 const ROUNDS = [10, 10, 500, 10];

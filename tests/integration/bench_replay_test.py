@@ -60,8 +60,9 @@ class Replay(unittest.TestCase):
         self.assertGreater(by_store["rocksdb"]["per_batch"], 1)
         self.assertGreaterEqual(by_store["rocksdb"]["per_write"], by_store["rocksdb"]["per_batch"])
         figures = [line for line in rest if line["type"] == "figure"]
-        # Six ratios; behind and restart; idle before and after a restart.
-        self.assertEqual(len(figures), 6 + 2 + 2)
+        # Six ratios; keys, behind and restart; idle before and after a restart.
+        self.assertEqual(len(figures), 6 + 3 + 2)
+        self.assertEqual([run["keys"] for run in runs if run["scenario"] == "keys"], [2000])
 
     def test_the_tables(self):
         for form in ([], ["--markdown"]):

@@ -112,6 +112,31 @@ class RollingUpgrade(ClusterCase):
         eventually("the others lead all shards", lambda: sum(map(leaders().get, "ab")) == 16)
         self.assertEqual([len(reader.connect(client).gaps) for reader in readers], [1] * len(readers))
 
+    def an_older_node_never_stores_a_key_twice(self, released):
+        """Node c is not upgraded yet. It leads some topics, and follows the others."""
+        nodes = {name: self.start_node(name, f"{released}/belfryd" if name == "c" else "belfryd") for name in NAMES}
+        self.environment["BELFRY_SERVER"] = nodes["a"].server
+        self.await_cluster(nodes)
+        self.ok("wait", "--replicas", "--timeout", "60s")
+        topics = [f"log.{number}" for number in range(20)]
+
+        def publish(topic, node="a"):
+            done = self.belfry("pub", topic, "x", "--idempotency-key", "k", "--json", "--timeout", "30s",
+                               "--server", nodes[node].server)
+            return json.loads(done.stdout)
+        self.assertEqual(publish("log.0", "c")["code"], "UNSUPPORTED")
+        eventually("old and new nodes lead", lambda: {publish(topic)["code"] for topic in topics}
+                   == {None, "UNSUPPORTED"})
+        stored = [topic for topic in topics if self.json_of("topic", "show", topic)["head"]]
+        self.end_node(nodes["c"], "stopped")
+        nodes["c"] = self.start_node("c", "belfryd")
+        self.ok("wait", "--replicas", "--timeout", "60s")
+        self.end_node(nodes["b"], "killed")
+        for topic in topics:
+            result = eventually("it is stored", lambda topic=topic: (each := publish(topic))["code"] is None and each)
+            self.assertEqual(result["offset"], 0)
+            self.assertTrue(result["duplicate"] or topic not in stored)
+
     def has_copies(self):
         return (self.stage.folder / "a" / "replicas").exists()
 
@@ -218,6 +243,9 @@ for number, folder in enumerate(RELEASED, 1):
     for older in "bc" if number > 2 else "":
         setattr(RollingUpgrade, f"test_memory_with_older_{older}_{number}",
                 functools.partialmethod(RollingUpgrade.a_lost_topic_in_memory_gives_a_gap, folder, older))
+    if number in (4, 5):
+        setattr(RollingUpgrade, f"test_idempotency_{number}",
+                functools.partialmethod(RollingUpgrade.an_older_node_never_stores_a_key_twice, folder))
     for how in "stopped", "killed":
         setattr(RollingUpgrade, f"test_{how}_{number}",
                 functools.partialmethod(RollingUpgrade.nothing_is_lost_or_doubled, folder, how))

@@ -69,11 +69,12 @@ endfunction()
 
 belfry_python_tests(
   addresses admin_permission admin_service belfry_admin_command belfry_backup belfry_command belfry_replay_command
-  certificates check_config cluster dead_letters ensure_topics environment error_codes examples globs groups incidents
-  libraries_page listener_contract log_reader manual mercure mercure_presence metrics_listener open_files ordering
-  presence_command pusher_page redis_difference redis_door redis_faults redis_relay redis_tools reference_docs regions
-  shared_connection start_pages state_page store_formats tls_page topic_delete topic_settings unix_sockets users
-  users_page values values_in_cluster waiting web_bodies web_listener web_resume_cluster why)
+  certificates check_config cluster dead_letters ensure_topics environment error_codes examples globs groups
+  idempotency incidents libraries_page listener_contract log_reader manual mercure mercure_presence
+  metrics_listener open_files ordering presence_command pusher_page redis_difference redis_door redis_faults redis_relay
+  redis_tools reference_docs regions shared_connection start_pages state_page store_formats tls_page topic_delete
+  topic_settings unix_sockets users users_page values values_in_cluster waiting web_bodies web_listener
+  web_resume_cluster why)
 belfry_script_test(data_dir /usr/bin/python3 tests/integration/data_dir_test.py Replaced Opening Surroundings)
 belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_smoke.py)
 foreach(test metrics shows stopped_reader)
@@ -97,12 +98,12 @@ belfry_node_tests(tests/integration/pusher pusher_ api cluster libraries resume 
 # The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
 belfry_node_tests(client-lib/node/test node_client_
   backlogs bad-arguments broken-connections careless-program chat-page checkpoints close compression contact conveniences
-  deadlines deploys ended-requests ended-sessions groups growth guide handlers history keys leases login lost-brokers lost-nodes
-  mirror order partitions positions presence processes publishes readme refused-holds requests slow-clients testing tls
-  unix-sockets values waiting wrong-servers)
+  deadlines deploys ended-requests ended-sessions groups growth guide handlers history idempotency keys leases login lost-brokers lost-nodes
+  mirror order partitions positions presence processes publishes readme refused-holds requests resumable-stream slow-clients
+  testing tls unix-sockets values waiting wrong-servers)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_ order presence questions recovery rooms)
-belfry_python_client_tests(abandoned arguments asyncio_rules blocking channel_layer compression history keys
-  publish_subscribe replay security spellings unix_sockets waiting workers)
+belfry_python_client_tests(abandoned arguments asyncio_rules blocking channel_layer compression history idempotency
+  keys publish_subscribe replay security spellings unix_sockets waiting workers)
 
 # ---- ./dev test --tier extended
 
@@ -133,7 +134,7 @@ belfry_node_tests(tests/integration/node js_ TIER extended
   status_page two_nodes_chat web_http2 web_page)
 execute_process(COMMAND ${NODE} --print process.versions.node OUTPUT_VARIABLE node_version COMMAND_ERROR_IS_FATAL ANY)
 if(node_version VERSION_GREATER_EQUAL 20.19)
-  belfry_node_tests(tests/integration/node js_ TIER extended answers web_events)
+  belfry_node_tests(tests/integration/node js_ TIER extended ai_streams answers resumable_stream web_events)
   belfry_script_test(build_react_router TIER extended npm --prefix examples/react-router run build)
   set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
   set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
@@ -212,7 +213,7 @@ belfry_python_tests(TIER benchmarks
   bench_grpc bench_replay bench_socketio bench_state bench_web bench_websocket)
 belfry_python_tests(TIER applications demo_pusher redis_applications redis_workers)
 belfry_node_tests(tests/integration/pusher pusher_ TIER applications crowd silence)
-belfry_node_tests(tests/integration/node js_ TIER applications redis_applications redis_frameworks redis_workers)
+belfry_node_tests(tests/integration/node js_ TIER applications outbox redis_applications redis_frameworks redis_workers)
 belfry_node_tests(tests/integration/runtimes js_ TIER applications runtimes)
 belfry_python_client_tests(TIER applications frameworks hosts redis_parity)
 belfry_python_tests(TIER regions demo_regions regions_faults)

@@ -42,6 +42,7 @@ belfry_library(belfry_session_moves
   DEPS belfry_fake_peer_network belfry_store_memory)
 belfry_library(belfry_hosts
   SOURCES hosts/host_client.cc hosts/host_node.cc hosts/hosts.cc hosts/message_truth.cc hosts/node_stores.cc
+          hosts/retrying_publishers.cc
           resume/group_worker.cc resume/loss_ledger.cc resume/resume.cc resume/room_clients.cc resume/session_readers.cc
   DEPS belfry_frontend_web belfry_groups belfry_scheduler belfry_session_moves belfry_settings)
 belfry_executable(belfry_sim

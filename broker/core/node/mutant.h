@@ -205,6 +205,9 @@ enum class Mutant : uint8_t {
   kMovedSubscriberUncounted,
   kCrossedCutIgnored,
   kNextLeaderLacksCut,
+  // message/idempotency_key.cc; broker/store/idempotency_rows.cc
+  kIdempotencyKeyWithoutUser,
+  kIdempotencyKeyNotStored,
 };
 
 #ifdef BELFRY_MUTANTS

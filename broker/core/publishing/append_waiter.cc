@@ -17,8 +17,12 @@ PublishOutcome OutcomeOf(const SettledAppend& settled, const AppendPart& part, u
   outcome.sum = part.sum;
   outcome.stored = settled.stored;
   outcome.replicated = settled.replicated;
-  outcome.subscribers = settled.subscribers;
-  outcome.nodes = settled.nodes;
+  outcome.idempotency = part.idempotency;
+  // A duplicate reaches no subscriber.
+  if (part.idempotency != Idempotency::kDuplicate) {
+    outcome.subscribers = settled.subscribers;
+    outcome.nodes = settled.nodes;
+  }
   outcome.position = {settled.epoch, part.base + index};
   return outcome;
 }

@@ -21,9 +21,19 @@ constexpr uint32_t kAckReplicated = 3;
 // The broker may add headers to a message that has as many as a client may send.
 constexpr size_t kOwnHeadersBytesMax = 12 << 10;
 
+bool RequiresIdempotency(const wire::PublishView& publish) {
+  return !publish.idempotency_key.empty() && !publish.idempotency_optional;
+}
+
+// `topic` is null for a live message.
+bool HonoursIdempotencyKeys(const ReplayCatalog::Entry* topic) {
+  return topic != nullptr && !topic->in_memory;
+}
+
 // A request that was stored could run after its requester has given up.
 bool IsLiveRequest(const wire::PublishView& publish, const ReplayCatalog::Entry& topic = {}) {
   if (publish.headers.empty() || publish.ack >= kAckStored || topic.keeps_values) return false;
+  if (RequiresIdempotency(publish)) return false;
   bool is_request = false;
   publish.headers.ForEach([&](const wire::HeaderView& header) {
     is_request = is_request || header.key == kReplyToHeader;
@@ -44,6 +54,13 @@ ErrorCode Ingress::CheckPublish(const wire::PublishView& publish, const Publishe
     return ErrorCode::kPayloadTooLarge;
   // What the topic supports may be unknown.
   if (topic != nullptr && topic->error != ErrorCode::kNone) return topic->error;
+  if (!publish.idempotency_key.empty()) {
+    if (!HonoursIdempotencyKeys(topic)) {
+      if (RequiresIdempotency(publish)) return ErrorCode::kNoIdempotency;
+    } else if (publish.idempotency_key.size() > kIdempotencyKeyBytesMax) {
+      return ErrorCode::kBadIdempotencyKey;
+    }
+  }
   if (publish.ack > AckMax(topic)) return ErrorCode::kNoReplay;
   const bool may_lack_memory = publish.payload.size() > kSmallPayloadBytesMax ||
                                context_.memory_level == MemoryLevel::kRefusePublishes;
@@ -179,7 +196,8 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
   outcome.error = CheckPublish(publish, publisher, replay ? entry : nullptr);
   const bool may_have_log = !replay && MayHaveLog(publish);
   if (may_have_log &&
-      (outcome.error == ErrorCode::kNoReplay || outcome.error == ErrorCode::kNoKeys)) {
+      (outcome.error == ErrorCode::kNoReplay || outcome.error == ErrorCode::kNoKeys ||
+       outcome.error == ErrorCode::kNoIdempotency)) {
     outcome.error = ErrorCode::kOwnerAway;
   }
   // Workers have the right to publish to their group's state, but only through their requests.
@@ -195,7 +213,7 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
     context_.counters.publishes_refused.Add();
     return outcome;
   }
-  if (replay) return TakeForLog(publish, publisher, sequence, entry->topic);
+  if (replay) return TakeForLog(publish, publisher, sequence, *entry);
   context_.counters.messages_in.Add();
   ++last_.messages;
   const InterestTable::Match& match = router_.Publish(publish, last_.hash, publisher.principal);
@@ -243,7 +261,7 @@ PublishOutcome Ingress::PassOn(const Record& record) {
 // ---- logs
 
 PublishOutcome Ingress::TakeForLog(const wire::PublishView& publish, const Publisher& publisher,
-                                   uint64_t sequence, const Ref<const ReplayTopic>& topic) {
+                                   uint64_t sequence, const ReplayCatalog::Entry& topic) {
   const std::optional<StoredHeaders> stored =
       publisher.guard == nullptr ? std::nullopt : HeadersToStore(publish);
   if (!stored) return Gather(publish, publisher.principal, sequence, topic);
@@ -261,7 +279,7 @@ PublishOutcome Ingress::TakeForLog(const wire::PublishView& publish, const Publi
 }
 
 PublishOutcome Ingress::Gather(const wire::PublishView& publish, std::string_view principal,
-                               uint64_t sequence, const Ref<const ReplayTopic>& topic) {
+                               uint64_t sequence, const ReplayCatalog::Entry& topic) {
   context_.counters.messages_in.Add();
   ++last_.messages;
   // What is sent together came together.
@@ -275,7 +293,12 @@ PublishOutcome Ingress::Gather(const wire::PublishView& publish, std::string_vie
   stamp.time_unix_us = gathered_unix_us_;
   stamp.publisher = principal;
   stamp.budget = &context_.node.memory;
-  Append& append = AppendFor(topic);
+  Append& append = AppendFor(topic.topic);
+  if (!publish.idempotency_key.empty() && HonoursIdempotencyKeys(&topic)) {
+    append.idempotency_keys.push_back(
+        {.record = static_cast<uint32_t>(append.records.size()),
+         .name = IdempotencyKey::NameOf(principal, publish.idempotency_key)});
+  }
   append.records.push_back(Record::Encode(publish, stamp));
   std::vector<SequenceRun>& runs = append.sequences;
   if (!runs.empty() && runs.back().first + runs.back().count == sequence) {

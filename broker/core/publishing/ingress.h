@@ -87,9 +87,9 @@ class Ingress {
   // Of a message that is live by this node's settings: other nodes may know better.
   bool MayHaveLog(const wire::PublishView& publish);
   PublishOutcome TakeForLog(const wire::PublishView& publish, const Publisher& publisher,
-                            uint64_t sequence, const Ref<const ReplayTopic>& topic);
+                            uint64_t sequence, const ReplayCatalog::Entry& topic);
   PublishOutcome Gather(const wire::PublishView& publish, std::string_view principal,
-                        uint64_t sequence, const Ref<const ReplayTopic>& topic);
+                        uint64_t sequence, const ReplayCatalog::Entry& topic);
   Append& AppendFor(const Ref<const ReplayTopic>& topic);
 
   // The topic published to last. Mostly the next message is for it, too: then it need not be

@@ -11,6 +11,7 @@
 #include <optional>
 #include <vector>
 
+#include "broker/core/message/idempotency_key.h"
 #include "broker/core/message/position.h"
 #include "common/error_code.h"
 
@@ -33,6 +34,7 @@ struct PublishOutcome {
   bool replicated = false;
   uint32_t subscribers = 0;
   uint32_t nodes = 0;
+  Idempotency idempotency = Idempotency::kNone;
   // Of replay topics. kConditionFailed: of the value that is there, if there is one.
   Position position{};
   // What an addition to a value came to.

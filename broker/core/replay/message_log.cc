@@ -4,7 +4,8 @@
 namespace belfry::core {
 
 size_t Append::bytes() const {
-  size_t bytes = sizeof(Append) + sequences.capacity() * sizeof(SequenceRun);
+  size_t bytes = sizeof(Append) + sequences.capacity() * sizeof(SequenceRun) +
+                 idempotency_keys.capacity() * sizeof(IdempotencyKey);
   for (const Ref<Record>& record : records) bytes += record->memory_bytes();
   return bytes;
 }

@@ -22,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/core/message/idempotency_key.h"
 #include "broker/core/message/position.h"
 #include "broker/core/message/record.h"
 #include "broker/core/node/destination.h"
@@ -70,6 +71,8 @@ struct Append {
   bool rerouted = false;
   // See PublishBatch.abandoned_through. Below all of `sequences`.
   uint64_t abandoned_through = 0;
+  // In the order of the records. A log in memory refuses these records with kNoIdempotency.
+  std::vector<IdempotencyKey> idempotency_keys{};
 
   // What it takes in memory.
   size_t bytes() const;
@@ -86,6 +89,7 @@ struct AppendPart {
   Offset base = 0;
   // What an addition came to, or the number of a lease; then the part is of one message.
   std::optional<int64_t> sum{};
+  Idempotency idempotency = Idempotency::kNone;
 };
 
 struct Settled {
@@ -177,8 +181,8 @@ class MessageLog {
   virtual ~MessageLog() = default;
 
   // Stores the records behind what the topic has, in the order of the calls from one thread, but
-  // for those whose (producer, sequence) is stored already: these keep their old offsets. The
-  // outcome of every record comes through the listener, once.
+  // for those whose (producer, sequence) or idempotency key is stored already: these keep their old
+  // offsets. The outcome of every record comes through the listener, once.
   virtual void Append(Append append) = 0;
 
   // Answers on a thread of the log. Fair: a reader's next request stands behind those of others.

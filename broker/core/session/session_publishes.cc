@@ -22,7 +22,9 @@ bool SessionPublishes::Note(const wire::PublishView& publish, const PublishOutco
   through_ = outcome.sequence;
   if (outcome.pending && !Mutated(Mutant::kToldBeforeCommit)) {
     pending_.Add(outcome.sequence);
-    if (publish.want_outcome) outcomes_wanted_.Add(outcome.sequence);
+    if (publish.want_outcome || !publish.idempotency_key.empty()) {
+      outcomes_wanted_.Add(outcome.sequence);
+    }
     return false;
   }
   const bool is_unasked = outcome.delivered_in_doubt() && publish.ack == kAckNone;

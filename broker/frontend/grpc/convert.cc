@@ -131,6 +131,8 @@ void ToProto(const core::PublishOutcome& outcome, v1::PublishOutcome* out) {
                       : outcome.stored   ? v1::ACK_LEVEL_STORED
                                          : v1::ACK_LEVEL_ACCEPTED);
     if (outcome.sum) out->set_sum(*outcome.sum);
+    out->set_idempotent(outcome.idempotency != core::Idempotency::kNone);
+    out->set_duplicate(outcome.idempotency == core::Idempotency::kDuplicate);
     out->set_subscribers(outcome.subscribers);
     out->set_nodes(outcome.nodes);
   } else {

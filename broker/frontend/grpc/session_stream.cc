@@ -331,6 +331,7 @@ void SessionStream::SendWelcome(bool resumed) {
   const core::BrokerLimits& limits = broker_->limits();
   welcome.set_grace_ms(static_cast<uint32_t>(ToMilliseconds(limits.grace)));
   welcome.set_login_ends_ms(LoginEndsMs());
+  welcome.set_idempotency_keys(true);
   welcome.set_user(session_->options().principal);
   welcome.mutable_limits()->set_payload_bytes(limits.payload_bytes_max);
   welcome.mutable_limits()->set_topic_bytes(static_cast<uint32_t>(limits.topic_bytes_max));

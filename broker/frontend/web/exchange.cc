@@ -21,6 +21,8 @@ int StatusOf(ErrorCode error) {
       return 409;
     case ErrorCode::kPayloadTooLarge:
       return 413;
+    case ErrorCode::kIdempotencyKeyReused:
+      return 422;
     case ErrorCode::kRateLimited:
     case ErrorCode::kTooManySubscriptions:
       return 429;

@@ -62,7 +62,7 @@ StatusOr<JsonFields> FieldsOf(JsonText object) {
     if (!IsMessageField(name) && name != "base64" && name != "headers") {
       status = InvalidArgument(
           fmt::format("unknown message field \"{}\"; the fields are topic, payload or base64, "
-                      "key, if, add, ttl, headers and ack",
+                      "key, if, add, ttl, headers, ack and idempotency_key",
                       name));
       return false;
     }

@@ -66,7 +66,7 @@ const ValueOption* FindValueOption(std::string_view name) {
 
 bool IsMessageField(std::string_view name) {
   return name == "topic" || name == "payload" || name == "key" || name == "ack" ||
-         FindValueOption(name) != nullptr;
+         name == "idempotency_key" || FindValueOption(name) != nullptr;
 }
 
 Status SetMessageField(std::string_view name, std::string text, v1::Publish& message) {
@@ -78,6 +78,9 @@ Status SetMessageField(std::string_view name, std::string text, v1::Publish& mes
     message.set_topic(std::move(text));
   } else if (name == "payload") {
     message.set_payload(std::move(text));
+  } else if (name == "idempotency_key") {
+    if (text.empty()) return InvalidArgument("idempotency_key is empty; give a key, or omit it");
+    message.set_idempotency_key(std::move(text));
   } else {
     message.set_key(std::move(text));
   }

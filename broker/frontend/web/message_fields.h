@@ -18,7 +18,7 @@ namespace belfry::frontend::web {
 inline constexpr std::array<std::string_view, 4> kAcks = {"none", "accepted", "stored",
                                                           "replicated"};
 
-// Whether `name` is topic, payload, key, ack, if, add or ttl.
+// Whether `name` is topic, payload, key, ack, if, add, ttl or idempotency_key.
 bool IsMessageField(std::string_view name);
 // Sets a field for which IsMessageField is true, and replaces any earlier value.
 Status SetMessageField(std::string_view name, std::string text, v1::Publish& message);

@@ -30,7 +30,8 @@ StatusOr<Messages> FromForm(std::string_view body) {
     return InvalidArgument("specify the topic: /publish?topic=..., or topic=... in the form");
   }
   Messages messages;
-  Status status = form->Check("a form", {}, {"topic", "payload", "key", "if", "add", "ttl", "ack"});
+  Status status = form->Check(
+      "a form", {}, {"topic", "payload", "key", "if", "add", "ttl", "ack", "idempotency_key"});
   if (status.ok()) status = SetFields(*form, messages.all.emplace_back());
   if (!status.ok()) return status;
   return messages;
@@ -38,7 +39,8 @@ StatusOr<Messages> FromForm(std::string_view body) {
 
 // Without the fields in the URL, which count for every message.
 StatusOr<Messages> Read(const Request& request, const Query& query, size_t headers_bytes_max) {
-  Status status = query.Check("publish", {"topic"}, {"ack", "key", "if", "add", "ttl"});
+  Status status =
+      query.Check("publish", {"topic"}, {"ack", "key", "if", "add", "ttl", "idempotency_key"});
   if (status.ok() && query.All("topic").size() > 1) {
     status = InvalidArgument("publish takes one topic in the URL; send a list as JSON");
   }
@@ -61,9 +63,17 @@ StatusOr<Messages> Read(const Request& request, const Query& query, size_t heade
   return is_form ? FromForm(request.body) : ReadJsonMessages(request.body, headers_bytes_max);
 }
 
+// The IETF's draft puts the key in quotes, and most clients do not.
+std::string_view IdempotencyHeaderOf(const Request& request) {
+  const std::string_view key = request.Header("idempotency-key");
+  const bool is_quoted = key.size() > 2 && key.starts_with('"') && key.ends_with('"');
+  return is_quoted ? key.substr(1, key.size() - 2) : key;
+}
+
 class JsonPublishing final : public Publishing {
  public:
-  JsonPublishing(Requester& requester, bool is_list) : Publishing(requester), is_list_(is_list) {}
+  JsonPublishing(Requester& requester, bool is_list, bool has_key)
+      : Publishing(requester), is_list_(is_list), has_key_(has_key) {}
 
  private:
   // The keys are in alphabetical order in both forms.
@@ -76,8 +86,18 @@ class JsonPublishing final : public Publishing {
       return;
     }
     json.append(R"({"ack":")").append(kAcks[outcome.replicated ? 3 : outcome.stored ? 2 : 1]);
-    if (outcome.position.epoch != 0) json.append(R"(","id":")").append(IdOf(outcome.position));
-    json.append(R"(","nodes":)").append(std::to_string(outcome.nodes));
+    json += '"';
+    const bool is_idempotent = outcome.idempotency != core::Idempotency::kNone;
+    const bool tells_key = has_key_ || is_idempotent;
+    if (tells_key) {
+      const bool is_duplicate = outcome.idempotency == core::Idempotency::kDuplicate;
+      json.append(is_duplicate ? R"(,"duplicate":true)" : R"(,"duplicate":false)");
+    }
+    if (outcome.position.epoch != 0) {
+      json.append(R"(,"id":")").append(IdOf(outcome.position)) += '"';
+    }
+    if (tells_key) json.append(is_idempotent ? R"(,"idempotent":true)" : R"(,"idempotent":false)");
+    json.append(R"(,"nodes":)").append(std::to_string(outcome.nodes));
     json.append(R"(,"subscribers":)").append(std::to_string(outcome.subscribers));
     if (outcome.sum) json.append(R"(,"sum":)").append(std::to_string(*outcome.sum));
     json += '}';
@@ -104,19 +124,25 @@ class JsonPublishing final : public Publishing {
   }
 
   const bool is_list_;
+  // The request has an Idempotency-Key header, which a topic may ignore.
+  const bool has_key_;
 };
 
 }  // namespace
 
 std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request,
                                   const Query& query) {
+  const std::string_view header_key = IdempotencyHeaderOf(request);
   if (query.parameters().size() == 1 && query.Has("topic")) {
-    auto publishing = std::make_unique<JsonPublishing>(requester, /*is_list=*/false);
+    auto publishing =
+        std::make_unique<JsonPublishing>(requester, /*is_list=*/false, !header_key.empty());
     const bool is_answered = publishing->Take({.topic = query.parameters().front().second,
                                                .payload = request.body,
                                                .key = {},
                                                .headers = {},
-                                               .ack = v1::ACK_LEVEL_ACCEPTED});
+                                               .ack = v1::ACK_LEVEL_ACCEPTED,
+                                               .idempotency_optional = true,
+                                               .idempotency_key = header_key});
     return is_answered ? nullptr : std::move(publishing);
   }
   const size_t attributes_bytes_max = requester.broker().limits().attributes_bytes_max;
@@ -126,14 +152,21 @@ std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request,
   }
   auto messages = Read(request, query, attributes_bytes_max);
   if (!messages.ok()) return Refuse(requester, messages.status());
-  auto publishing = std::make_unique<JsonPublishing>(requester, messages->is_list);
+  auto publishing =
+      std::make_unique<JsonPublishing>(requester, messages->is_list, !header_key.empty());
   const auto complete = [&query](v1::Publish& message) {
-    SetFields(query, message).IgnoreError();  // Read has checked them
+    for (const auto& [name, text] : query.parameters()) {
+      // Read has checked them.
+      if (name != "idempotency_key") SetMessageField(name, text, message).IgnoreError();
+    }
     if (!query.Has("ack") && message.ack() == v1::ACK_LEVEL_NONE) {
       message.set_ack(v1::ACK_LEVEL_ACCEPTED);
     }
   };
-  if (publishing->Take(std::move(messages->all), complete)) return nullptr;
+  const RequestKey key = {.text = query.Find("idempotency_key").value_or(header_key),
+                          .is_optional = !query.Has("idempotency_key"),
+                          .is_numbered = messages->is_list};
+  if (publishing->Take(std::move(messages->all), complete, key)) return nullptr;
   return publishing;
 }
 

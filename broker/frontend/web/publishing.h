@@ -17,12 +17,23 @@
 
 namespace belfry::frontend::web {
 
+// The idempotency key of a whole request, for those of its messages that have none.
+struct RequestKey {
+  // Empty: the request has no key.
+  std::string_view text{};
+  // See wire::PublishView::idempotency_optional.
+  bool is_optional = false;
+  // Message N, counted from 1, gets the key TEXT:N.
+  bool is_numbered = false;
+};
+
 class Publishing : public Exchange {
  public:
   // Publishes `messages`. Returns false if the answer has to wait for results. `complete` adds the
   // fields that all messages share; they may be large, so it runs on one message at a time.
   bool Take(std::vector<v1::Publish> messages,
-            const std::function<void(v1::Publish&)>& complete = nullptr);
+            const std::function<void(v1::Publish&)>& complete = nullptr,
+            const RequestKey& key = {});
   // The same for one message.
   bool Take(const wire::PublishView& message);
 

@@ -172,7 +172,8 @@ void RequestHandler::Begin() {
          .headers = {
              {"access-control-allow-methods", "GET, POST"},
              {"access-control-allow-headers",
-              "authorization, cache-control, content-encoding, content-type, last-event-id"},
+              "authorization, cache-control, content-encoding, content-type, idempotency-key, "
+              "last-event-id"},
              {"access-control-max-age", "86400"}}});
   }
   // A browser loads scripts without a login.

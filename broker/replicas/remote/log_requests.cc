@@ -27,7 +27,9 @@ void LogRequest::Encode() {
   if (!bytes.empty()) return;
   peer::v1::LogsRequest request;
   request.set_id(id);
-  peer::v1::LogAppend& asked = *request.mutable_append();
+  peer::v1::LogAppend& asked = append.idempotency_keys.empty()
+                                   ? *request.mutable_append()
+                                   : *request.mutable_idempotent_append();
   asked.set_topic(topic->name());
   asked.set_producer_id(append.producer_id);
   asked.set_may_be_resent(append.may_be_resent);
@@ -40,6 +42,11 @@ void LogRequest::Encode() {
   }
   for (const Ref<core::Record>& record : append.records) {
     asked.add_records(record->bytes().data(), record->bytes().size());
+  }
+  for (const core::IdempotencyKey& key : append.idempotency_keys) {
+    peer::v1::LogIdempotencyKey& told = *asked.add_idempotency_keys();
+    told.set_record(key.record);
+    told.set_name(key.name.data(), key.name.size());
   }
   bytes = request.SerializeAsString();
   append = {};

@@ -79,6 +79,7 @@ Status LogService::OnRequest(std::string_view message) {
   const uint64_t id = request.id();
   switch (request.request_case()) {
     case peer::v1::LogsRequest::kAppend:
+    case peer::v1::LogsRequest::kIdempotentAppend:
       return OnAppend(request);
     case peer::v1::LogsRequest::kRead:
       reads_.emplace_back(id, std::move(*request.mutable_read()));
@@ -138,7 +139,8 @@ void LogService::EndTurn() {
 // ---- appends
 
 Status LogService::OnAppend(const peer::v1::LogsRequest& request) {
-  const peer::v1::LogAppend& append = request.append();
+  const peer::v1::LogAppend& append =
+      request.has_append() ? request.append() : request.idempotent_append();
   core::Append wanted;
   wanted.producer_id = append.producer_id();
   wanted.may_be_resent = append.may_be_resent();
@@ -150,6 +152,15 @@ Status LogService::OnAppend(const peer::v1::LogsRequest& request) {
     count += run.count();
   }
   if (count != static_cast<uint64_t>(append.records_size()) || count == 0) return Malformed();
+  std::vector<core::IdempotencyKey>& keys = wanted.idempotency_keys;
+  for (const peer::v1::LogIdempotencyKey& told : append.idempotency_keys()) {
+    core::IdempotencyKey key{.record = told.record()};
+    const bool is_in_order =
+        key.record < count && (keys.empty() || key.record > keys.back().record);
+    if (!is_in_order || told.name().size() != key.name.size()) return Malformed();
+    std::ranges::copy(told.name(), key.name.begin());
+    keys.push_back(key);
+  }
   const auto is_large = [](const std::string& bytes) {
     return bytes.size() > core::kSmallPayloadBytesMax;
   };
@@ -173,6 +184,9 @@ void LogService::Append(uint64_t id, core::Append append, ReplayCatalog::Route r
   route.copies = RemoteLog::GroupOf(id) != 0;
   const ReplayCatalog::Entry entry = own_.OpenFor(append.records.front()->topic(), route);
   if (entry.error != ErrorCode::kNone) return Refuse(id, entry.error);
+  if (!entry.topic && !append.idempotency_keys.empty()) {
+    return Refuse(id, ErrorCode::kNoIdempotency);
+  }
   if (!entry.topic) return PassOn(id, append);
   // One that is there is of a log that has moved away and come back meanwhile: the log knows the
   // messages again.
@@ -216,6 +230,8 @@ void LogService::OnSettled(uint64_t id, const core::SettledAppend& settled) {
     one.set_error(static_cast<uint32_t>(part.error));
     one.set_base(part.base);
     if (part.sum) one.set_sum(*part.sum);
+    one.set_idempotent(part.idempotency != core::Idempotency::kNone);
+    one.set_duplicate(part.idempotency == core::Idempotency::kDuplicate);
   }
   Answer(id, answer);
   appending_.erase(id);

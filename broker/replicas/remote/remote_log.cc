@@ -64,6 +64,10 @@ core::SettledAppend SettledOf(const peer::v1::LogSettled& from) {
     settled.parts.push_back(
         {part.first_sequence(), part.count(), static_cast<ErrorCode>(part.error()), part.base()});
     if (part.has_sum()) settled.parts.back().sum = part.sum();
+    if (part.idempotent()) {
+      settled.parts.back().idempotency =
+          part.duplicate() ? core::Idempotency::kDuplicate : core::Idempotency::kFirst;
+    }
   }
   return settled;
 }
@@ -107,6 +111,7 @@ void RemoteLog::TakeOver(LogRequest request) {
     BELFRY_CHECK(asked.ParseFromString(request.bytes));
     asked.set_id(request.id);
     if (asked.has_append()) asked.mutable_append()->set_rerouted(true);
+    if (asked.has_idempotent_append()) asked.mutable_idempotent_append()->set_rerouted(true);
     request.bytes = asked.SerializeAsString();
   }
   requests_.Add(std::move(request), clock_.Now());

@@ -181,7 +181,7 @@ core::ReplayCatalog::Entry SharedLogs::Open(std::string_view topic) {
   // The home holds a publish back until the number of replicas is decided.
   if (IsOwnAlone(topic)) return own_.Open(topic);
   // Its settings are the same there.
-  Entry entry{.replay = own.replay, .keeps_values = own.keeps_values};
+  Entry entry{.replay = own.replay, .in_memory = own.in_memory, .keeps_values = own.keeps_values};
   if (!entry.replay) return entry;
   RemoteLog* const home = HomeOf(topic);
   if (home == nullptr) return {.error = ErrorCode::kOwnerAway, .replay = true};

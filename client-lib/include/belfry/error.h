@@ -114,6 +114,12 @@ struct Error {
     // The node that runs the consumer group is unresponsive, or cannot read or write the group's
     // state.
     kGroupUnavailable = 43,
+    // The idempotency key was already used for a different message.
+    kIdempotencyKeyReused = 44,
+    // Idempotency keys require a persistent topic.
+    kNoIdempotency = 45,
+    // The idempotency key exceeds 256 bytes.
+    kBadIdempotencyKey = 46,
     // The client was closed.
     kClientClosed = 100,
     // No result arrived in time.

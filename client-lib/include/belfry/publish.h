@@ -66,6 +66,9 @@ struct BELFRY_OPTIONS PublishOptions {
   bool want_counts = false;
   // For the library; leave it as it is.
   OptionsLayout<PublishOptions> layout{};
+  // Makes the publish safe to repeat for an hour, from any process: see PublishOutcome::duplicate.
+  // At most 256 bytes; empty means none. Requires a persistent topic, and implies at least kStored.
+  std::string idempotency_key{};
 };
 
 // The result of a publish. Call it PublishResult; this is the name that compiled programs link to.
@@ -96,6 +99,17 @@ struct PublishOutcome {
 
   // True if the kind is kOk.
   bool ok() const { return kind == Kind::kOk; }
+  // True if the broker has honoured the idempotency key.
+  bool idempotent() const { return ok() && (error.retry_after_ms & kIdempotentFlag) != 0; }
+  // True if an earlier publish with the same idempotency key has stored the message. The position
+  // and the sum are those of that publish.
+  bool duplicate() const { return ok() && (error.retry_after_ms & kDuplicateFlag) != 0; }
+
+  // For the library. Compiled programs rely on the size of this struct, so an OK result keeps its
+  // flags in the unused error.retry_after_ms.
+  static constexpr uint32_t kIdempotentFlag = 1;
+  // For the library; see kIdempotentFlag.
+  static constexpr uint32_t kDuplicateFlag = 2;
 };
 
 // The result of a publish.

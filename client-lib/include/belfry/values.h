@@ -37,6 +37,8 @@ struct BELFRY_OPTIONS PutOptions {
   std::chrono::milliseconds timeout = std::chrono::seconds(10);
   // For the library; leave it as it is.
   OptionsLayout<PutOptions> layout{};
+  // As PublishOptions::idempotency_key.
+  std::string idempotency_key{};
 };
 
 // The result of Client::GetAsync.

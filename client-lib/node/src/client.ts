@@ -32,7 +32,7 @@ import { timeoutOf, within } from './wait-limit.js';
 import { checkMembership, type Membership, type WorkOptions } from './work-options.js';
 import { Worker, type WorkHandler } from './worker.js';
 
-const PUBLISH_OPTIONS = new Set(['ack', 'headers', 'key', 'timeout', 'counts']);
+const PUBLISH_OPTIONS = new Set(['ack', 'headers', 'key', 'timeout', 'counts', 'idempotencyKey']);
 const SUBSCRIBE_OPTIONS = new Set(['start', 'keys', 'skipDamaged', 'name', 'overflow', 'queueMessages', 'queueBytes', 'onGap', 'onStarted',
   'onAttached', 'onComplete', 'onCaughtUp', 'onEnd', 'signal']);
 
@@ -102,6 +102,11 @@ export class Client implements AsyncDisposable {
     return this.#closed === undefined ? this.#connection.state : 'closed';
   }
 
+  /** @internal */
+  notice(error: BelfryError): void {
+    this.#connection.notices.report(error);
+  }
+
   /** The largest payload that the broker takes, in bytes (limits.payload_bytes), as the node said when the client last connected. */
   get payloadBytesMax(): number {
     return this.#connection.publishes.payloadMax;
@@ -112,6 +117,8 @@ export class Client implements AsyncDisposable {
    * that nobody awaits does not end the process; a notice says how many publishes failed. While there is no connection, messages
    * wait for it, up to their timeout.
    */
+  publish<T extends Payload = Payload>(topic: Topic, payload: T, options: PublishOptions & { idempotencyKey: string }):
+    Promise<Stored & { idempotent: boolean; duplicate: boolean }>;
   publish<T extends Payload = Payload>(topic: Topic, payload: T, options: PublishOptions & { ack: 'stored' | 'replicated' }):
     Promise<Published & { position: Position }>;
   publish<T extends Payload = Payload>(topic: Topic, payload: T, options?: PublishOptions): Promise<Published>;
@@ -226,6 +233,10 @@ export class Client implements AsyncDisposable {
   /** Adds to the value of a key, a whole number, and resolves to the sum, which is exact up to 2^53. A key without a value counts as 0. */
   add(topic: Topic, key: string | number, number: number, options: AddOptions = {}): Promise<number> {
     return this.#change(topic, '', () => changeOf('add', key, options, number), ({ sum }) => sum!);
+  }
+  /** As `add`, but resolves to the whole result, which says whether an increment with an `idempotencyKey` was a `duplicate`. */
+  increment(topic: Topic, key: string | number, number: number, options: AddOptions = {}): Promise<Stored & { sum: number }> {
+    return this.#change(topic, '', () => changeOf('add', key, options, number), stored => ({ ...stored, sum: stored.sum! }));
   }
   #change<T>(topic: Topic, payload: Payload, optionsOf: () => PublishOptions, resultOf: (stored: Stored) => T): Promise<T> {
     let options;

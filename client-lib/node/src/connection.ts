@@ -371,6 +371,7 @@ export class Connection {
     this.#unacknowledged = 0;
     const limits = welcome.message(Welcome.limits);
     this.publishes.payloadMax = limits.number(wire.Limits.payloadBytes) || 64 << 20;
+    this.publishes.takesIdempotencyKeys = welcome.number(Welcome.idempotencyKeys) !== 0;
     this.#frameMax = limits.number(wire.Limits.frameBytes) || 1 << 20;
     const resumed = welcome.number(Welcome.resumed) !== 0 && this.#resumeToken.length > 0;
     ++this.#connects;

@@ -7,11 +7,12 @@
 //                                which the log recognizes it; of all else nobody can say whether it was published
 //
 // A message whose result was reported is never sent again: a batch that goes back to waiting is split around such messages.
-// Messages of one frame have the same ack and the same time limit. Requests have frames of their own, which are encoded when they
-// are sent: each says how much time it has left, and one that has ended is left out.
+// Messages of one frame have the same ack and the same time limit, and all or none have an idempotency key.
+// Requests have frames of their own, which are encoded when they are sent:
+// each says how much time it has left, and one that has ended is left out.
 import { randomBytes } from 'node:crypto';
 import type { Frame } from './call.js';
-import { describe } from './arguments.js';
+import { describe, isGiven } from './arguments.js';
 import { BelfryError, errorFrom, InvalidOption, isShortage, PublishError } from './errors.js';
 import { idOfPosition, type Position } from './positions.js';
 import { encode, type Field, Fields } from './protobuf.js';
@@ -38,6 +39,11 @@ export interface PublishOptions {
   timeout?: number | string;
   /** Ask for the numbers of subscribers and nodes. */
   counts?: boolean;
+  /**
+   * Makes the publish safe to repeat for an hour, from any process: a repeat stores nothing, and its result is a `duplicate`. 1 to 256
+   * bytes. Requires a persistent topic, and implies at least the ack 'stored'.
+   */
+  idempotencyKey?: string;
 }
 
 export interface Published {
@@ -50,6 +56,12 @@ export interface Published {
   nodes?: number;
   /** Of a message that adds to a value: what the value is now. Exact up to 2^53. */
   sum?: number;
+  /** With `idempotencyKey`: as `message.id`. */
+  id?: string;
+  /** With `idempotencyKey`: the broker has honoured the key. */
+  idempotent?: boolean;
+  /** With `idempotencyKey`: an earlier publish has stored the message. The position and the sum are those of that publish. */
+  duplicate?: boolean;
 }
 
 type Resolve = (outcome: Published | PromiseLike<never>) => void;
@@ -77,12 +89,15 @@ interface Batch {
   state: 'waiting' | 'in flight';
   /** An earlier session may have taken it in. */
   again: boolean;
+  /** Its messages have idempotency keys. */
+  keyed: boolean;
 }
 
 interface Retried extends Retry {
   /** A belfry.v1.Publish. */
   message: Uint8Array;
   ack: Ack;
+  keyed: boolean;
   resolve: Resolve;
   promise: Promise<Published>;
 }
@@ -96,7 +111,8 @@ const GATHERING = 50;
 // What a publish costs beside its bytes.
 const OVERHEAD = 64;
 // Only the log decides these, after it has looked for an earlier attempt. It also refuses an earlier attempt that arrives later.
-const OF_THE_VALUE = ['CONDITION_FAILED', 'TOO_MANY_KEYS', 'NOT_A_NUMBER'];
+const FINAL_ERRORS = ['CONDITION_FAILED', 'TOO_MANY_KEYS', 'NOT_A_NUMBER', 'IDEMPOTENCY_KEY_REUSED'];
+const IDEMPOTENCY_KEY_BYTES = 256;
 // Fields of a belfry.v1.Publish.
 const [TOPIC, PAYLOAD] = [1, 2];
 const OUTCOMES = ACKS.map((ack): Published => Object.freeze({ ack }));
@@ -113,6 +129,7 @@ export class Publishes {
   // Of the frame that gathers.
   #ack: Ack = 'accepted';
   #timeout = 0;
+  #keyed = false;
   #resolves: (Resolve | undefined)[] = [];
   #promises: Promise<Published>[] = [];
   #gathered = 0;
@@ -137,6 +154,8 @@ export class Publishes {
   readonly #decoded = new WeakMap<Batch, Buffer[]>();
   /** As the broker has said. */
   payloadMax = 64 << 20;
+  /** False: the broker would ignore them. */
+  takesIdempotencyKeys = false;
 
   /** `wake`: there is something to send. `onFailure`: for programs that do not look at each promise. */
   constructor(bytesMax: number, wake: () => void, onFailure: (error: BelfryError) => void) {
@@ -177,10 +196,12 @@ export class Publishes {
     return this.#refusalOf(payload, /*isFull=*/ false) ?? this.#gather(topic, payload, options);
   }
   #gather(topic: string, payload: string | Uint8Array, options: PublishOptions | undefined): Promise<Published> {
-    const ack = options?.ack ?? 'accepted';
+    const keyed = isGiven(options?.idempotencyKey);
+    const ack = keyed && options.ack !== 'replicated' ? 'stored' : options?.ack ?? 'accepted';
     const timeout = options?.timeout === undefined ? 10_000 : timeoutOf(options.timeout);
     if (this.#retries.has(topic)) return this.#queueBehindRetries(topic, payload, options ?? {}, ack, timeout);
-    if (this.#resolves.length > 0 && (ack !== this.#ack || timeout !== this.#timeout)) this.#cut();
+    if (this.#resolves.length > 0 && (ack !== this.#ack || timeout !== this.#timeout || keyed !== this.#keyed)) this.#cut();
+    this.#keyed = keyed;
     this.#ack = ack;
     this.#timeout = timeout;
     this.#gathered += this.#writer.add(topic, payload, options === undefined ? TAILS[1] : tailOf(options, ack)) + OVERHEAD;
@@ -217,6 +238,7 @@ export class Publishes {
     if (last !== undefined && last.frame === undefined && last.bytes < FRAME_BYTES && last.first + last.resolves.length === first) return last;
     const batch: Batch = {
       frame: undefined, requests: [], first, ack: 'accepted', deadline: 0, bytes: 0, resolves: [], promises: [], settled: 0, state: 'waiting', again: false,
+      keyed: false,
     };
     this.#waiting.push(batch);
     return batch;
@@ -272,6 +294,7 @@ export class Publishes {
       settled: 0,
       state: 'waiting',
       again: false,
+      keyed: this.#keyed,
     });
     this.#bytes += this.#gathered;
     this.#gathered = 0;
@@ -286,6 +309,11 @@ export class Publishes {
       if (this.#waiting.length === 0 || this.#inFlight.length >= BATCHES_UNSETTLED) return undefined;
       const batch = this.#waiting.shift()!;
       if (batch.requests !== undefined && !this.#encodeRequests(batch, batch.requests)) continue;
+      if (batch.keyed && !this.takesIdempotencyKeys) {
+        const why = new BelfryError('UNSUPPORTED', 'the broker does not support idempotency keys');
+        this.#dropUnsent(batch, new PublishError(batch.again ? 'unknown' : false, why));
+        continue;
+      }
       const abandoned = this.#abandonedBefore(batch.first);
       if (batch.frame!.abandonedThrough !== abandoned) batch.frame = (this.#spare ??= new PublishWriter(this.#producer)).copy(batch.frame!, abandoned);
       batch.state = 'in flight';
@@ -304,15 +332,18 @@ export class Publishes {
     if (firstOther !== -1) this.#waiting.unshift(splitOff(batch, firstOther));
     if (!areOpen) {
       for (const promise of batch.promises) this.#unreported.add(promise);
-      this.#giveUp(batch, new PublishError(false, new BelfryError('TIMEOUT', 'the request ended before it was sent')));
-      this.#bytes -= batch.bytes;
-      this.#finishFlushes();
+      this.#dropUnsent(batch, new PublishError(false, new BelfryError('TIMEOUT', 'the request ended before it was sent')));
       return false;
     }
     const writer = (this.#spare ??= new PublishWriter(this.#producer));
     requests.forEach(({ topic, payload, tail }, at) => writer.add(topic, payload, withTimeout(tail, timesLeft[at])));
     batch.frame = writer.take(batch.first, this.#abandonedBefore(batch.first));
     return true;
+  }
+  #dropUnsent(batch: Batch, error: PublishError): void {
+    this.#giveUp(batch, error);
+    this.#bytes -= batch.bytes;
+    this.#finishFlushes();
   }
   #onWritten(batch: Batch): void {
     if (batch.ack === 'none' && batch.state === 'in flight') this.#settleThrough(batch, batch.resolves.length, OUTCOMES[0]);
@@ -342,7 +373,7 @@ export class Publishes {
         const index = sequence - batch.first;
         if (error !== undefined) {
           // This attempt was not published, but an earlier attempt may have been.
-          const unknown = kind === 2 || (batch.again && !OF_THE_VALUE.includes(error.code));
+          const unknown = kind === 2 || (batch.again && !FINAL_ERRORS.includes(error.code));
           if (!unknown && error.code === 'OWNER_AWAY' && error.retryable) this.#retry(batch, index, new PublishError(false, error));
           this.#fail(batch, index, new PublishError(unknown ? 'unknown' : false, error, position && idOfPosition(positionFrom(position, sequence - first))));
           continue;
@@ -356,6 +387,11 @@ export class Publishes {
           published.position = positionFrom(position, sequence - first);
         }
         if (outcome.has(PublishOutcome.sum)) published.sum = outcome.signed(PublishOutcome.sum);
+        if (batch.keyed) {
+          published.id = published.position && idOfPosition(published.position);
+          published.idempotent = outcome.number(PublishOutcome.idempotent) !== 0;
+          published.duplicate = outcome.number(PublishOutcome.duplicate) !== 0;
+        }
         this.#notePassed(batch, index);
         batch.resolves[index]?.(published);
         batch.resolves[index] = undefined;
@@ -396,7 +432,7 @@ export class Publishes {
     batch.resolves[index] = undefined;
     // A copy, which does not keep the frame's slab.
     const message = Buffer.from(this.#messageOf(batch, index));
-    const retry = this.#track({ message, ack: batch.ack, deadline: batch.deadline, resolve, promise: batch.promises[index] });
+    const retry = this.#track({ message, ack: batch.ack, keyed: batch.keyed, deadline: batch.deadline, resolve, promise: batch.promises[index] });
     this.#retries.onRejected(topicOf(message), batch.first + index, retry, error);
     this.#wake();
   }
@@ -404,7 +440,8 @@ export class Publishes {
     const message = Buffer.concat([encode([[TOPIC, topic], [PAYLOAD, payload]]), tailOf(options, ack)]);
     let resolve!: Resolve;
     const promise = new Promise<Published>(settle => (resolve = settle));
-    this.#retries.queue(topic, this.#track({ message, ack, deadline: performance.now() + timeout, resolve, promise }));
+    const keyed = isGiven(options.idempotencyKey);
+    this.#retries.queue(topic, this.#track({ message, ack, keyed, deadline: performance.now() + timeout, resolve, promise }));
     return promise;
   }
   #track(retry: Omit<Retried, 'bytes'>): Retried {
@@ -414,12 +451,14 @@ export class Publishes {
     this.#retried.add(promise);
     return { ...retry, bytes: retry.message.length + OVERHEAD };
   }
-  #resend({ message, ack, deadline, bytes, resolve, promise }: Retried): void {
+  #resend({ message, ack, keyed, deadline, bytes, resolve, promise }: Retried): void {
     this.#cut();
     const first = ++this.#sequence;
     this.#writer.addEncoded(message);
     const frame = this.#writer.take(first, this.#abandonedBefore(first));
-    this.#waiting.push({ frame, requests: undefined, first, ack, deadline, bytes, resolves: [resolve], promises: [promise], settled: 0, state: 'waiting', again: false });
+    this.#waiting.push({
+      frame, requests: undefined, first, ack, keyed, deadline, bytes, resolves: [resolve], promises: [promise], settled: 0, state: 'waiting', again: false,
+    });
     this.#bytes += bytes;
     this.#wake();
   }
@@ -583,7 +622,7 @@ function positionFrom(position: Fields, behind: number): Position {
   return { epoch: position.id(wire.Position.epoch), offset: position.number(wire.Position.offset) + behind };
 }
 
-function tailOf({ headers, key, counts }: PublishOptions, ack: Ack): Uint8Array {
+function tailOf({ headers, key, counts, idempotencyKey }: PublishOptions, ack: Ack): Uint8Array {
   const fields: Field[] = [];
   if (headers !== undefined && headers !== null) {
     if (describe(headers) !== 'Object') throw new InvalidOption(`headers: must be an object, not ${describe(headers)}`);
@@ -597,7 +636,14 @@ function tailOf({ headers, key, counts }: PublishOptions, ack: Ack): Uint8Array 
   fields.push([wire.Publish.ack, ACKS.indexOf(ack)]);
   // A message of a log has a position, which comes with an outcome of its own.
   if (counts || ack === 'stored' || ack === 'replicated') fields.push([wire.Publish.wantOutcome, 1]);
+  if (isGiven(idempotencyKey)) fields.push([wire.Publish.idempotencyKey, checkIdempotencyKey(idempotencyKey)]);
   return encode(fields);
+}
+
+function checkIdempotencyKey(key: unknown): string {
+  if (typeof key !== 'string' || key === '') throw new InvalidOption(`idempotencyKey: must be a non-empty string, not ${describe(key)}`);
+  if (Buffer.byteLength(key) <= IDEMPOTENCY_KEY_BYTES) return key;
+  throw new PublishError(false, new BelfryError('BAD_IDEMPOTENCY_KEY', `the idempotency key has ${Buffer.byteLength(key)} bytes`));
 }
 
 function textOrBytes(name: string, value: unknown): string | Uint8Array {

@@ -11,6 +11,8 @@ export interface ChangeOptions {
   headers?: PublishOptions['headers'];
   /** How long to wait for the outcome, in ms or as '2s': 10,000. */
   timeout?: number | string;
+  /** As that of `publish`. */
+  idempotencyKey?: string;
 }
 export interface RemoveOptions extends ChangeOptions {
   /** Only if the message with this `id` is still the value. Otherwise the promise rejects with the code CONDITION_FAILED. */
@@ -33,9 +35,9 @@ export interface Stored extends Published {
 }
 
 const OPTIONS = {
-  put: new Set(['headers', 'timeout', 'ifId', 'ifAbsent', 'ttl']),
-  remove: new Set(['headers', 'timeout', 'ifId']),
-  add: new Set(['headers', 'timeout', 'ttl']),
+  put: new Set(['headers', 'timeout', 'idempotencyKey', 'ifId', 'ifAbsent', 'ttl']),
+  remove: new Set(['headers', 'timeout', 'idempotencyKey', 'ifId']),
+  add: new Set(['headers', 'timeout', 'idempotencyKey', 'ttl']),
 };
 
 /** How the message is published. `add`: the number. */
@@ -50,7 +52,8 @@ export function changeOf(call: keyof typeof OPTIONS, key: unknown, options: PutO
     headers['belfry-add'] = String(add);
   }
   if (isGiven(given.ttl)) headers['belfry-ttl'] = `${lifetimeOf(given.ttl)}ms`;
-  return { ack: 'stored', key: checkKey(key), headers, ...(isGiven(given.timeout) && { timeout: given.timeout }) };
+  const { idempotencyKey } = given;
+  return { ack: 'stored', key: checkKey(key), headers, idempotencyKey, ...(isGiven(given.timeout) && { timeout: given.timeout }) };
 }
 
 export function checkKey(key: unknown): string {

@@ -14,7 +14,7 @@ export const Hello = {
 } as const;
 export const Welcome = {
   resumeToken: 4, resumed: 5, publishesThrough: 6, limits: 7, heartbeatMs: 8, endpoints: 10, endpoint: 11, loginEndsMs: 12, user: 13,
-  partitioned: 14, fallbacks: 15,
+  partitioned: 14, fallbacks: 15, idempotencyKeys: 16,
 } as const;
 export const Limits = { payloadBytes: 1, frameBytes: 4 } as const;
 export const Acknowledge = { framesThrough: 1 } as const;
@@ -51,10 +51,10 @@ export const TopicGap = { topic: 1, count: 2, epoch: 3, fromOffset: 4, toOffset:
 export const Message = { topic: 1, payload: 2, headers: 3, key: 4, timeUnixUs: 5, publisher: 6 } as const;
 export const Header = { key: 1, value: 2 } as const;
 export const Run = { epoch: 2, baseOffset: 3, count: 4, firstIndex: 5 } as const;
-export const Publish = { topic: 1, headers: 3, key: 4, ack: 5, wantOutcome: 6 } as const;
+export const Publish = { topic: 1, headers: 3, key: 4, ack: 5, wantOutcome: 6, idempotencyKey: 7 } as const;
 export const PublishResults = { okThrough: 2, outcomes: 3 } as const;
 export const PublishOutcome = {
-  sequence: 1, outcome: 2, achieved: 3, position: 4, subscribers: 5, nodes: 6, error: 7, count: 8, sum: 9,
+  sequence: 1, outcome: 2, achieved: 3, position: 4, subscribers: 5, nodes: 6, error: 7, count: 8, sum: 9, idempotent: 10, duplicate: 11,
 } as const;
 
 export const MessageBatch = { gap: 3, values: 4 } as const;

@@ -17,6 +17,7 @@
 #include "broker/replicas/raft/raft_library.h"
 #include "tests/sim/folder.h"
 #include "tests/sim/hosts/host_node.h"
+#include "tests/sim/hosts/retrying_publishers.h"
 #include "tests/sim/resume/room_clients.h"
 #include "tests/sim/scheduler.h"
 #include "tests/sim/session_moves/moving_client.h"
@@ -34,7 +35,8 @@ std::vector<store::FilterSettings> FileOfHosts() {
 
 class HostCluster {
  public:
-  explicit HostCluster(uint64_t seed) : random_(seed), loses_disks_(seed % 2 == 0) {
+  explicit HostCluster(uint64_t seed)
+      : random_(seed), loses_disks_(seed % 2 == 0), retries_(seed, truth_) {
     const auto library = replicas::RaftLibrary::Load();
     BELFRY_CHECK(library.ok());
     (*library)->seed(static_cast<int64_t>(seed));
@@ -51,7 +53,10 @@ class HostCluster {
   }
   ~HostCluster() {
     movers_.clear();
-    for (const auto& [id, node] : nodes_) rooms_.OnBrokerEnds(node->broker());
+    for (const auto& [id, node] : nodes_) {
+      rooms_.OnBrokerEnds(node->broker());
+      retries_.OnBrokerEnds(node->broker());
+    }
     for (const auto& [id, node] : nodes_) cluster_.Kill(id);
   }
   HostCluster(const HostCluster&) = delete;
@@ -65,6 +70,7 @@ class HostCluster {
       if (random_.OneIn(steps_per_repair_)) Repair();
       if (random_.OneIn(25)) Operate(AnyId());
       if (random_.OneIn(2)) Publish(AnyId(), static_cast<size_t>(1 + step / 60));
+      if (step % 8 == 0) retries_.Add(TopicOf(static_cast<size_t>(step / 8) % topics_));
       if (random_.OneIn(10)) Reconnect(AnyId(), step);
       // Topics move between stores, and forgotten ones begin a new epoch there.
       rooms_.history().OnCommitsLost(PublishHistory::InMemory);
@@ -82,6 +88,7 @@ class HostCluster {
     result_.problem = truth_.problem().empty() ? rooms_.history().problem() : truth_.problem();
     result_.gaps = rooms_.gaps();
     result_.acknowledged = truth_.acknowledged();
+    result_.recovered_publishes = retries_.recovered();
     result_.schedule = random_.Next();
     return result_;
   }
@@ -104,6 +111,7 @@ class HostCluster {
   void Tick() {
     scheduler_.Advance(std::chrono::milliseconds(50));
     cluster_.RunUntil([] { return true; });
+    retries_.Step(ReadyBrokers());
     for (size_t hops = random_.Between(1, 6); hops > 0; --hops) {
       scheduler_.RunOthers(random_.Between(10, 500));
       for (const auto& [id, node] : cluster_.nodes) node->Turn();
@@ -126,6 +134,8 @@ class HostCluster {
 
   std::unique_ptr<HostNode> MakeNode(HandDrivenCluster::Node& node, const std::string& id) {
     node.core.clock.SetWall(cluster_.clock.Now() - node.core.clock.Now());
+    // The clocks of two processes are hours apart, which the same boot ID would turn into age.
+    while (node.core.clock.BootId() <= cluster_.starts) node.core.clock.Reboot();
     auto made = std::make_unique<HostNode>(
         node, HostNode::Options{.id = id,
                                 .folder = FolderOf(id),
@@ -150,6 +160,7 @@ class HostCluster {
     for (MovingClient& mover : movers_) {
       if (mover.node_id() == id) mover.Break(/*parks=*/false);
     }
+    retries_.OnBrokerEnds(nodes_.at(id)->broker());
     rooms_.OnBrokerEnds(nodes_.extract(id).mapped()->broker());
     Note(id, "is killed");
     ++result_.kills;
@@ -284,6 +295,7 @@ class HostCluster {
   std::string Unfinished() const {
     if (command_ && !command_->answer) return "a command gets no answer";
     if (std::string problem = Unhealthy(); !problem.empty()) return problem;
+    if (!retries_.is_done()) return "a publish with an idempotency key gets no result";
     for (const auto& [id, node] : nodes_) {
       const std::string lacks = node->client()->Lacks();
       if (!lacks.empty()) return fmt::format("the client of node {} lacks {}", id, lacks);
@@ -450,6 +462,13 @@ class HostCluster {
     const std::string before = std::exchange(leaders_, leaders);
     return !before.empty() && before != leaders;
   }
+  std::vector<core::Broker*> ReadyBrokers() const {
+    std::vector<core::Broker*> brokers;
+    for (const auto& [id, node] : nodes_) {
+      if (node->client() != nullptr) brokers.push_back(&node->broker());
+    }
+    return brokers;
+  }
   core::Broker* AnyBroker() {
     const auto node = nodes_.find(AnyId());
     const bool is_ready = node != nodes_.end() && node->second->client() != nullptr;
@@ -482,6 +501,7 @@ class HostCluster {
   std::map<std::string, HostNode*> nodes_;
   HandDrivenCluster cluster_;
   RoomClients rooms_{cluster_.clock, random_, [this] { return AnyBroker(); }};
+  RetryingPublishers retries_;
   LiveTruth live_;
   std::list<MovingClient> movers_;
   std::string drained_;

@@ -7,6 +7,7 @@
 // is given a single copy, and nodes lose their disks.
 //
 // The clients of resume/room_clients.h use topics that expire and are forgotten, some in memory.
+// Those of retrying_publishers.h publish with idempotency keys.
 //
 // When the faults end, the cluster has to become healthy by itself, take every publish, and accept
 // the next changes of nodes and copies. Last, a node hands its shards and its sessions over, which
@@ -33,6 +34,8 @@ struct HostsResult {
   size_t gaps = 0;
   // Sessions that have moved without a gap.
   size_t whole_moves = 0;
+  // Retries after an UNKNOWN that were duplicates.
+  size_t recovered_publishes = 0;
   // The next random number. It differs between runs whose threads took other turns.
   uint64_t schedule = 0;
 };

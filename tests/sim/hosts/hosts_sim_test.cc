@@ -35,11 +35,13 @@ TEST(Hosts, KeepWhatWasAcknowledged) {
     all.acknowledged += result.acknowledged;
     all.changes += result.changes;
     EXPECT_GE(result.whole_moves, 2u);
+    all.recovered_publishes += result.recovered_publishes;
     all.kills += result.kills;
     all.lost_disks += result.lost_disks;
   }
   EXPECT_GT(all.acknowledged, 100u * seeds);
   EXPECT_GT(all.changes, 2u * seeds);
+  EXPECT_GT(all.recovered_publishes, seeds);
   EXPECT_GT(all.kills, all.lost_disks);
   EXPECT_GT(all.lost_disks, 0u);
 }
@@ -72,14 +74,14 @@ TEST_P(HostsWithAMutant, AreFound) {
 
 #define BELFRY_BUG(name, ...) \
   HostBug { #name, core::Mutant::k##name __VA_OPT__(, ) __VA_ARGS__ }
-INSTANTIATE_TEST_SUITE_P(Each, HostsWithAMutant,
-                         testing::Values(BELFRY_BUG(OneCopyWhileForming, 2),
+INSTANTIATE_TEST_SUITE_P(
+    Each, HostsWithAMutant,
+    testing::Values(BELFRY_BUG(OneCopyWhileForming, 2),
 
-                                         BELFRY_BUG(KeepersNotPassedOn, 3),
-                                         BELFRY_BUG(AckBeforeMajority, 2),
-                                         BELFRY_BUG(TransferWithoutPause),
-                                         BELFRY_BUG(SettledWithoutSource, 15)),
-                         [](const auto& info) { return info.param.name; });
+                    BELFRY_BUG(KeepersNotPassedOn, 3), BELFRY_BUG(AckBeforeMajority, 2),
+                    BELFRY_BUG(TransferWithoutPause), BELFRY_BUG(IdempotencyKeyWithoutUser),
+                    BELFRY_BUG(IdempotencyKeyNotStored), BELFRY_BUG(SettledWithoutSource, 15)),
+    [](const auto& info) { return info.param.name; });
 #endif
 
 }  // namespace

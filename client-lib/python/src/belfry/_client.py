@@ -113,10 +113,11 @@ class Client(Resource):
 
     async def publish(self, topic: str | Topic, payload: Payload, *, ack: Ack = "accepted",
                       key: Key | bytes | None = None, headers: Headers | None = None, timeout: Duration = TIMEOUT,
-                      counts: bool = False) -> Published:
+                      counts: bool = False, idempotency_key: str | None = None) -> Published:
         """Returns the publish result, or raises a PublishError. While there is no connection, the message waits for
-        it until the timeout. Cancelling the call does not recall the message."""
-        result = self._publish(topic, payload, ack, key, headers, timeout, counts, False)
+        it until the timeout. Cancelling the call does not recall the message. An `idempotency_key` makes the publish
+        safe to repeat for an hour; it requires a persistent topic, and implies at least the ack "stored"."""
+        result = self._publish(topic, payload, ack, key, headers, timeout, counts, idempotency_key, False)
         # With nothing in flight, the first message of a turn need not wait for company.
         if not self._publishes.in_flight and ack != "none":
             self._connection.flush()
@@ -124,21 +125,25 @@ class Client(Resource):
 
     def publish_nowait(self, topic: str | Topic, payload: Payload, *, ack: Ack = "accepted",
                        key: Key | bytes | None = None, headers: Headers | None = None, timeout: Duration = TIMEOUT,
-                       counts: bool = False) -> "asyncio.Future[Published]":
+                       counts: bool = False, idempotency_key: str | None = None) -> "asyncio.Future[Published]":
         """Queues the message, and returns a future of its result. You need not await it: failures are notices, too.
         Raises at once if an argument is wrong or `publish_bytes` are waiting."""
-        return self._publish(topic, payload, ack, key, headers, timeout, counts, True)
+        return self._publish(topic, payload, ack, key, headers, timeout, counts, idempotency_key, True)
 
     def _publish(self, topic: str | Topic, payload: Payload, ack: Ack, key: object, headers: Headers | None,
-                 timeout: Duration, counts: bool, reported: bool) -> "asyncio.Future[Published]":
+                 timeout: Duration, counts: bool, idempotency_key: str | None,
+                 reported: bool) -> "asyncio.Future[Published]":
         if self._finished or asyncio._get_running_loop() is not self._loop:
             self._check_open(PublishError)
         level = ACCEPTED if ack == "accepted" else check_choice("ack", ack, ACKS)
-        plain = key is None and headers is None and not counts
+        if keyed := idempotency_key is not None:
+            level = max(level, STORED)
+        plain = key is None and headers is None and not counts and not keyed
         return self._publishes.add(topic.name if isinstance(topic, Topic) else topic,
                                    payload if type(payload) is bytes else encode_payload(payload), level,
-                                   None if plain else tail_of(level, key, headers, counts),
-                                   TIMEOUT if timeout is TIMEOUT else seconds_of("timeout", timeout), reported)
+                                   None if plain else tail_of(level, key, headers, counts, idempotency_key),
+                                   TIMEOUT if timeout is TIMEOUT else seconds_of("timeout", timeout), reported,
+                                   keyed=keyed)
 
     async def flush(self, *, timeout: Duration | None = None) -> None:
         """Returns when every publish so far has a result."""
@@ -238,30 +243,40 @@ class Client(Resource):
 
     async def put(self, topic: str | Topic, key: Key, value: Payload, *, if_absent: bool = False, if_id: str = _UNSET,
                   ttl: Duration | None = None, headers: Headers | None = None,
-                  timeout: Duration = TIMEOUT) -> Published:
+                  timeout: Duration = TIMEOUT, idempotency_key: str | None = None) -> Published:
         """Sets the value of a key. Returns when it is stored: once, even if the connection breaks meanwhile."""
         payload = encode_payload(value)
         if not payload:
             raise InvalidOption("value: an empty value would remove the key; use remove()")
         change = {"belfry-if": _condition(if_absent, if_id)}
-        return await self._change(topic, key, payload, change, ttl, headers, timeout)
+        return await self._change(topic, key, payload, change, ttl, headers, timeout, idempotency_key)
 
     async def remove(self, topic: str | Topic, key: Key, *, if_id: str = _UNSET, headers: Headers | None = None,
-                     timeout: Duration = TIMEOUT) -> Published:
-        return await self._change(topic, key, b"", {"belfry-if": _condition(False, if_id)}, None, headers, timeout)
+                     timeout: Duration = TIMEOUT, idempotency_key: str | None = None) -> Published:
+        change = {"belfry-if": _condition(False, if_id)}
+        return await self._change(topic, key, b"", change, None, headers, timeout, idempotency_key)
 
     async def add(self, topic: str | Topic, key: Key, number: int, *, ttl: Duration | None = None,
-                  headers: Headers | None = None, timeout: Duration = TIMEOUT) -> int:
+                  headers: Headers | None = None, timeout: Duration = TIMEOUT,
+                  idempotency_key: str | None = None) -> int:
         """Adds to a counter, and returns its new value. A key without a value counts as 0."""
+        return (await self.increment(topic, key, number, ttl=ttl, headers=headers, timeout=timeout,
+                                     idempotency_key=idempotency_key)).sum or 0
+
+    async def increment(self, topic: str | Topic, key: Key, number: int, *, ttl: Duration | None = None,
+                        headers: Headers | None = None, timeout: Duration = TIMEOUT,
+                        idempotency_key: str | None = None) -> Published:
+        """As `add`, but returns the whole result, with `sum` and `duplicate`."""
         change = {"belfry-add": check_integer("number", number, -2**63)}
-        return (await self._change(topic, key, b"", change, ttl, headers, timeout)).sum or 0
+        return await self._change(topic, key, b"", change, ttl, headers, timeout, idempotency_key)
 
     async def _change(self, topic: str | Topic, key: Key, payload: bytes, change: Headers, ttl: Duration | None,
-                      headers: Headers | None, timeout: Duration) -> Published:
+                      headers: Headers | None, timeout: Duration, idempotency_key: str | None) -> Published:
         expiry = {} if ttl is None else {"belfry-ttl": f"{milliseconds_of('ttl', ttl)}ms"}
         try:
             return await self.publish(topic, payload, ack=ACKS[STORED], key=check_key(key), timeout=timeout,
-                                      headers={**check_headers(headers), **change, **expiry})
+                                      headers={**check_headers(headers), **change, **expiry},
+                                      idempotency_key=idempotency_key)
         except PublishError as error:
             with_keys_advice(error, name_of(topic))
             raise

@@ -384,6 +384,7 @@ class Connection:
         self._wake_check.reset()
         limits = welcome.message(wire.Welcome.limits)
         self.publishes.payload_max = limits.number(wire.Limits.payload_bytes) or 64 << 20
+        self.publishes.takes_idempotency_keys = welcome.flag(wire.Welcome.idempotency_keys)
         self._frame_max = limits.number(wire.Limits.frame_bytes) or 1 << 20
         resumed = welcome.flag(wire.Welcome.resumed) and bool(self._resume_token)
         self._resume_token = welcome.data(wire.Welcome.resume_token)

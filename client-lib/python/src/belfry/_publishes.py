@@ -6,8 +6,9 @@
                                which the log recognizes it; of all else nobody can say whether it was published
 
 A message whose result was reported, or whose caller was cancelled, is never sent again: a batch that goes back to
-waiting is split around such messages. The messages of one frame have the same ack and the same timeout.
-A request has a frame of its own, which is encoded when it is sent, because it says how much time it has left.
+waiting is split around such messages. The messages of one frame have the same ack and the same timeout, and
+all or none have an idempotency key. A request has a frame of its own, which is encoded when it is sent, because it
+says how much time it has left.
 """
 import asyncio
 import math
@@ -45,7 +46,8 @@ _TOPICS_REMEMBERED = 4096
 # The field of a belfry.v1.PublishBatch.
 _MESSAGES = 3
 # Only a log decides these, after it has looked for an earlier attempt. It also refuses one that arrives later.
-_OF_THE_VALUE = ("CONDITION_FAILED", "TOO_MANY_KEYS", "NOT_A_NUMBER")
+_FINAL_ERRORS = ("CONDITION_FAILED", "TOO_MANY_KEYS", "NOT_A_NUMBER", "IDEMPOTENCY_KEY_REUSED")
+_IDEMPOTENCY_KEY_BYTES = 256
 
 
 class Published(NamedTuple):
@@ -66,11 +68,31 @@ class Published(NamedTuple):
         """As `Message.id`."""
         return self.position.id if self.position else ""
 
+    @property
+    def idempotent(self) -> bool:
+        """The broker has honoured the `idempotency_key`."""
+        return isinstance(self, Idempotent)
+
+    @property
+    def duplicate(self) -> bool:
+        """An earlier publish with the same `idempotency_key` has stored the message, and this is its result."""
+        return isinstance(self, Duplicate)
+
+
+# Classes instead of fields, because programs unpack the tuple.
+class Idempotent(Published):
+    __slots__ = ()
+
+
+class Duplicate(Idempotent):
+    __slots__ = ()
+
 
 _RESULTS = [Published(ack) for ack in ACKS]
 
 
-def tail_of(ack: int, key: object = None, headers: Headers | None = None, counts: bool = False) -> bytes:
+def tail_of(ack: int, key: object = None, headers: Headers | None = None, counts: bool = False,
+            idempotency_key: object = None) -> bytes:
     """The fields of a belfry.v1.Publish after its payload."""
     pairs = [(bytes_of("header name", name), bytes_of(f"header {name}", value))
              for name, value in check_headers(headers).items() if value is not None]
@@ -82,19 +104,32 @@ def tail_of(ack: int, key: object = None, headers: Headers | None = None, counts
     # The position of a stored message comes with a result of its own.
     return encode({wire.Publish.headers: [{wire.Header.key: name, wire.Header.value: value} for name, value in pairs],
                    wire.Publish.key: encoded_key, wire.Publish.ack: ack,
-                   wire.Publish.want_outcome: bool(counts or ack >= STORED) or None})
+                   wire.Publish.want_outcome: bool(counts or ack >= STORED) or None,
+                   wire.Publish.idempotency_key: None if idempotency_key is None else _check_key(idempotency_key)})
+
+
+def _check_key(idempotency_key: object) -> bytes:
+    if not isinstance(idempotency_key, str) or not idempotency_key:
+        raise InvalidOption(f"idempotency_key: must be a non-empty string, not {idempotency_key!r}")
+    encoded = bytes_of("idempotency_key", idempotency_key)
+    if len(encoded) > _IDEMPOTENCY_KEY_BYTES:
+        raise PublishError("BAD_IDEMPOTENCY_KEY", f"the idempotency key has {len(encoded)} bytes", advise=True)
+    return encoded
 
 
 _TAILS = [tail_of(ack) for ack in range(len(ACKS))]
+
+
+# The ack, the timeout, whether failures are reported as notices, and whether the messages have idempotency keys.
+_Kind = tuple[int, float, bool, bool]
 
 
 class _Batch:
     __slots__ = ("kind", "deadline", "parts", "size", "results", "first", "body", "settled", "again", "stamp",
                  "_messages")
 
-    def __init__(self, kind: tuple[int, float, bool]) -> None:
+    def __init__(self, kind: _Kind) -> None:
         self.kind = kind
-        """The ack, the timeout, and whether failures are reported as notices."""
         self.deadline = time.monotonic() + kind[1]
         self.parts: list[bytes] = []
         self.size = 0
@@ -162,6 +197,8 @@ class Publishes:
                  problem: Callable[[], BelfryError | None]) -> None:
         """`wake`: there is something to send. `problem`: why there is no connection."""
         self.payload_max = 64 << 20
+        self.takes_idempotency_keys = False
+        """False: the broker would ignore them."""
         self.in_flight: deque[_Batch] = deque()
         self._bytes_max = bytes_max
         self._wake = wake
@@ -192,9 +229,9 @@ class Publishes:
 
     def add(self, topic: str, payload: bytes, ack: int = ACCEPTED, tail: bytes | None = None,
             timeout: float = TIMEOUT, reported: bool = False, hidden: bool = False,
-            exempt: bool = False, is_request: bool = False) -> "asyncio.Future[Published]":
+            exempt: bool = False, is_request: bool = False, keyed: bool = False) -> "asyncio.Future[Published]":
         """Raises what is wrong at once. `reported`: a later failure is a notice. `hidden`: a topic of the library.
-        `exempt`: a small message that is taken even if the buffer is full."""
+        `exempt`: a small message that is taken even if the buffer is full. `keyed`: `tail` has an idempotency key."""
         try:
             head = self._heads[topic]
         except (KeyError, TypeError):
@@ -202,7 +239,7 @@ class Publishes:
         if len(payload) > self.payload_max or self._bytes > self._bytes_max and not exempt or self._closed is not None:
             raise self._refusal(len(payload))
         batch = self._gathering
-        kind = ack, timeout, reported
+        kind = ack, timeout, reported, keyed
         message = b"".join((head, varint(len(payload)), payload, tail or _TAILS[ack]))
         result: asyncio.Future[Published] = self._loop.create_future()
         if topic in self._retries.topics and not is_request:
@@ -255,7 +292,7 @@ class Publishes:
         return PublishError("IN_FLIGHT_FULL", f"{self._bytes // 1024} KiB of publishes are waiting for their results"
                             + (f": {problem}" if problem else ""), retryable=True, advise=not problem, cause=problem)
 
-    def _begin(self, kind: tuple[int, float, bool]) -> _Batch:
+    def _begin(self, kind: _Kind) -> _Batch:
         self._cut()
         batch = self._gathering = _Batch(kind)
         self._gather_end = time.monotonic() + _GATHERING
@@ -283,10 +320,14 @@ class Publishes:
                 return None
             batch = self._waiting.popleft()
             messages = batch.body if batch.stamp is None else batch.stamp()
-            if messages is not None:
+            if messages is None:
+                why = BelfryError("TIMEOUT", "the request ended before it was sent")
+            elif batch.kind[3] and not self.takes_idempotency_keys:
+                why = BelfryError("UNSUPPORTED", "the broker does not support idempotency keys", advise=True)
+            else:
                 break
             self._forget(batch)
-            self._give_up(batch, BelfryError("TIMEOUT", "the request ended before it was sent"), sent=False)
+            self._give_up(batch, why, sent=False)
             self._finish_flushes()
         if batch.kind[0] == NONE:
             self._settle(batch, len(batch.results))
@@ -322,6 +363,8 @@ class Publishes:
         ack = ACKS[min(outcome.number(field.achieved), REPLICATED)]
         subscribers, nodes = outcome.number(field.subscribers), outcome.number(field.nodes)
         total = outcome.signed(field.sum) if outcome.has(field.sum) else None
+        result_type = (Duplicate if outcome.flag(field.duplicate) else
+                       Idempotent if outcome.flag(field.idempotent) else Published)
         for batch in self.in_flight:
             if batch.first >= end:
                 break
@@ -332,10 +375,10 @@ class Publishes:
                 place = position and Position(position.epoch, position.offset + sequence - first)
                 if error is None:
                     self._note_passed(batch, sequence)
-                    settle(result, Published(ack, place, subscribers, nodes, total))
+                    settle(result, result_type(ack, place, subscribers, nodes, total))
                     continue
                 # This attempt was not published, but an earlier attempt may have been.
-                unknown = outcome.number(field.outcome) == 2 or batch.again and error.code not in _OF_THE_VALUE
+                unknown = outcome.number(field.outcome) == 2 or batch.again and error.code not in _FINAL_ERRORS
                 if error.code == "OWNER_AWAY" and error.retryable and not unknown and batch.stamp is None:
                     retry = self._retry_of(batch.kind, batch.message(sequence), result)
                     retry.first, retry.deadline = sequence, batch.deadline
@@ -393,7 +436,7 @@ class Publishes:
 
     # ---- retries
 
-    def _retry_of(self, kind: tuple[int, float, bool], message: bytes, result: "asyncio.Future[Published]") -> _Batch:
+    def _retry_of(self, kind: _Kind, message: bytes, result: "asyncio.Future[Published]") -> _Batch:
         retry = _Batch(kind)
         retry.body, retry.results = encode({_MESSAGES: [message]}), [result]
         retry.size = len(retry.body)

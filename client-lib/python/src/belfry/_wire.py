@@ -20,6 +20,7 @@ class Hello:
 class Welcome:
     resume_token, resumed, publishes_through, limits, heartbeat_ms = 4, 5, 6, 7, 8
     endpoints, endpoint, login_ends_ms, user, partitioned, fallbacks = 10, 11, 12, 13, 14, 15
+    idempotency_keys = 16
 
 
 class Limits:
@@ -149,7 +150,7 @@ class PublishBatch:
 
 
 class Publish:
-    topic, headers, key, ack, want_outcome = 1, 3, 4, 5, 6
+    topic, headers, key, ack, want_outcome, idempotency_key = 1, 3, 4, 5, 6, 7
 
 
 class PublishResults:
@@ -158,7 +159,7 @@ class PublishResults:
 
 class PublishOutcome:
     sequence, outcome, achieved, position, subscribers = 1, 2, 3, 4, 5
-    nodes, error, count, sum = 6, 7, 8, 9
+    nodes, error, count, sum, idempotent, duplicate = 6, 7, 8, 9, 10, 11
 
 
 class FetchRequest:

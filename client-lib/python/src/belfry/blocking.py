@@ -321,6 +321,7 @@ class Client:
     put = _blocking(belfry.Client.put)
     remove = _blocking(belfry.Client.remove)
     add = _blocking(belfry.Client.add)
+    increment = _blocking(belfry.Client.increment)
     get = _blocking(belfry.Client.get)
     mirror = _opening(belfry.Client.mirror, Mirror)
     join = _opening(belfry.Client.join, Member)

@@ -32,7 +32,7 @@ class ProducerSweepTest : public testing::Test {
   }
   void ForgetAll(const std::vector<std::string>& producers, int64_t now) {
     rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
-    for (const std::string& producer : producers) Forget(*rocks_, batch, producer, now);
+    Forget(*rocks_, batch, producers, now);
     ASSERT_TRUE(rocks_->db().Write({}, &batch).ok());
   }
   bool Stored(std::string_view producer, uint64_t number) {
@@ -71,6 +71,29 @@ TEST_F(ProducerSweepTest, OneThatComesBackBeforeItIsForgottenIsKept) {
   Store("a", 2, kWeek + 200);
   ForgetAll(idle, kWeek + 200);
   EXPECT_TRUE(Stored("a", 2));
+}
+
+// Each step stands for ten minutes.
+TEST_F(ProducerSweepTest, RowsStayBoundedWhileKeysArriveFasterThanTheUsualSweep) {
+  constexpr int64_t kStepUs = kIdempotencyWindow.count() / 6;
+  constexpr uint64_t kKeysPerStep = 2 * ProducerSweep::kRowsPerStep;
+  Store("a producer that stays", 1, 0);
+  ProducerSweep sweep(*rocks_);
+  uint64_t stored = 0;
+  uint64_t removed = 0;
+  for (int64_t now = kStepUs; now <= 20 * kStepUs; now += kStepUs) {
+    rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
+    for (uint64_t i = 0; i < kKeysPerStep; ++i) {
+      const std::string key =
+          IdempotencyRowKey(1, core::IdempotencyKey::NameOf("", std::to_string(++stored)));
+      batch.Put(rocks_->producers(), key, EncodeIdempotency(key, {.time_unix_us = now}));
+    }
+    removed += Forget(*rocks_, batch, sweep.Step(now, stored), now);
+    ASSERT_TRUE(rocks_->db().Write({}, &batch).ok());
+    EXPECT_GE(stored - removed, std::min(stored, 7 * kKeysPerStep));
+    EXPECT_LE(stored - removed, 9 * kKeysPerStep);
+  }
+  EXPECT_TRUE(Stored("a producer that stays", 1));
 }
 
 }  // namespace

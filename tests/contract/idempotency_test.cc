@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What every log promises of idempotency keys.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <future>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/wire/header_block.h"
+#include "tests/contract/log_harness.h"
+
+namespace belfry::store {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+
+struct Sent {
+  std::string idempotency_key;
+  std::string payload;
+  std::string key{};
+  std::vector<std::pair<std::string, std::string>> headers{};
+  std::string user{};
+};
+
+class IdempotencyContract : public testing::TestWithParam<LogKind> {
+ protected:
+  IdempotencyContract() {
+    settings_.keys = 1000;
+    harness_.log().Create("t", settings_);
+  }
+
+  uint64_t Begin(LogHarness& log, const std::vector<Sent>& messages) {
+    core::Append append{.topic = log.log().Find("t"), .producer_id = producer_};
+    for (const Sent& sent : messages) {
+      if (!sent.idempotency_key.empty()) {
+        append.idempotency_keys.push_back(
+            {.record = static_cast<uint32_t>(append.records.size()),
+             .name = core::IdempotencyKey::NameOf(sent.user, sent.idempotency_key)});
+      }
+      wire::HeaderBlock headers;
+      for (const auto& [name, value] : sent.headers) headers.Add(name, value);
+      append.records.push_back(core::Record::Encode(
+          {.topic = "t", .payload = sent.payload, .key = sent.key, .headers = headers.view()}, {}));
+    }
+    append.sequences = {{sequence_, static_cast<uint32_t>(messages.size())}};
+    append.may_be_resent = !producer_.empty();
+    append.owner = {.reactor = 0, .waiter = ++waiter_};
+    log.log().Append(std::move(append));
+    return waiter_;
+  }
+  // "0 first, 0 duplicate, 1, IDEMPOTENCY_KEY_REUSED"
+  static std::string ResultOf(LogHarness& log, uint64_t waiter) {
+    std::vector<std::string> results;
+    for (const core::AppendPart& part : log.listener().WaitFor(waiter).parts) {
+      for (uint32_t i = 0; i < part.count; ++i) {
+        std::string& text = results.emplace_back(part.error == ErrorCode::kNone
+                                                     ? std::to_string(part.base + i)
+                                                     : std::string(ErrorCodeName(part.error)));
+        if (part.idempotency == core::Idempotency::kFirst) text += " first";
+        if (part.idempotency == core::Idempotency::kDuplicate) text += " duplicate";
+        if (part.sum) text += fmt::format(" sum {}", *part.sum);
+      }
+    }
+    return fmt::format("{}", fmt::join(results, ", "));
+  }
+  std::string Publish(const std::vector<Sent>& messages) {
+    return ResultOf(harness_, Begin(harness_, messages));
+  }
+  static Sent Increment(const std::string& idempotency_key, const std::string& number) {
+    return {idempotency_key, "", "n", {{"belfry-add", number}}};
+  }
+  void Reopen() {
+    harness_.Close();
+    ASSERT_TRUE(harness_.Open());
+  }
+
+  LogHarness harness_{GetParam()};
+  core::TopicSettings settings_ = harness_.settings();
+  std::string producer_;
+  uint64_t sequence_ = 1;
+  uint64_t waiter_ = 1000;
+};
+class IdempotencyInMemory : public IdempotencyContract {};
+
+std::vector<LogKind> KindsThatAre(bool durable) {
+  std::vector<LogKind> kinds = LogKinds();
+  std::erase_if(kinds, [durable](const LogKind& kind) { return kind.durable != durable; });
+  return kinds;
+}
+INSTANTIATE_TEST_SUITE_P(Logs, IdempotencyContract, testing::ValuesIn(KindsThatAre(true)),
+                         [](const auto& kind) { return kind.param.name; });
+INSTANTIATE_TEST_SUITE_P(Logs, IdempotencyInMemory, testing::ValuesIn(KindsThatAre(false)),
+                         [](const auto& kind) { return kind.param.name; });
+
+TEST_P(IdempotencyInMemory, RefusesOnlyTheMessagesWithAKey) {
+  EXPECT_EQ(Publish({{"", "a"}, {"k", "b"}, {"l", "c"}, {"", "d"}}),
+            "0, NO_IDEMPOTENCY, NO_IDEMPOTENCY, 1");
+}
+
+TEST_P(IdempotencyContract, ARepeatStoresNothingWithinABatchOrLater) {
+  EXPECT_EQ(Publish({{"k", "a"}, {"", "b"}, {"k", "a"}, {"l", "c"}}),
+            "0 first, 1, 0 duplicate, 2 first");
+  EXPECT_EQ(Publish({{"l", "c"}, {"m", "d"}}), "2 duplicate, 3 first");
+  Reopen();
+  EXPECT_EQ(Publish({{"k", "a"}, {"m", "d"}}), "0 duplicate, 3 duplicate");
+  EXPECT_THAT(harness_.ReadAll(harness_.log().Find("t")), ElementsAre("a", "b", "c", "d"));
+}
+
+TEST_P(IdempotencyContract, OfManyAppendsInFlightOneIsTheFirst) {
+  std::vector<uint64_t> waiters(200);
+  for (uint64_t& waiter : waiters) waiter = Begin(harness_, {Increment("k", "5")});
+  for (const uint64_t waiter : waiters) {
+    EXPECT_EQ(ResultOf(harness_, waiter),
+              waiter == waiters.front() ? "0 first sum 5" : "0 duplicate sum 5");
+  }
+}
+
+TEST_P(IdempotencyContract, OtherContentIsRefusedButOtherHeadersAreNot) {
+  Publish({{"k", "ab", "c"}, Increment("l", "1")});
+  EXPECT_EQ(Publish({{"k", "ax", "c"}, {"k", "b", "ca"}, Increment("l", "2"), {"l", "", "n"}}),
+            "IDEMPOTENCY_KEY_REUSED, IDEMPOTENCY_KEY_REUSED, IDEMPOTENCY_KEY_REUSED, "
+            "IDEMPOTENCY_KEY_REUSED");
+  EXPECT_EQ(Publish({{"k", "ab", "c", {{"trace", "2"}}}}), "0 duplicate");
+}
+
+TEST_P(IdempotencyContract, EachUserHasItsOwnKeys) {
+  EXPECT_EQ(Publish({{"bc", "x", "", {}, "a"}, {"c", "x", "", {}, "ab"}, {"c", "x", "", {}, "b"}}),
+            "0 first, 1 first, 2 first");
+}
+
+TEST_P(IdempotencyContract, ARefusedPublishLeavesItsKeyUnused) {
+  Publish({{"", "text", "n"}});
+  EXPECT_EQ(Publish({Increment("k", "-3")}), "NOT_A_NUMBER");
+  Publish({{"", "1", "n"}});
+  EXPECT_EQ(Publish({Increment("k", "-3")}), "2 first sum -2");
+}
+
+TEST_P(IdempotencyContract, ARepeatedConditionalWriteSucceeds) {
+  const Sent create = {"k", "mine", "owner", {{"belfry-if", "absent"}}};
+  EXPECT_EQ(Publish({create}), "0 first");
+  EXPECT_EQ(Publish({create}), "0 duplicate");
+}
+
+TEST_P(IdempotencyContract, AnIncrementKeepsItsSumAfterRetentionHasRemovedItsMessage) {
+  settings_.retain_messages = 1;
+  std::promise<void> done;
+  ASSERT_TRUE(harness_.log().Configure("t", settings_, [&] { done.set_value(); }));
+  done.get_future().wait();
+  Publish({Increment("k", "-3")});
+  Publish({Increment("l", "3")});
+  harness_.Trim();
+  ASSERT_EQ(harness_.log().Find("t")->floor(), 1U);
+  EXPECT_EQ(Publish({Increment("k", "-3"), Increment("l", "3")}),
+            "0 duplicate sum -3, 1 duplicate sum 0");
+}
+
+TEST_P(IdempotencyContract, AKeyLastsAnHourFromItsFirstPublish) {
+  Publish({{"k", "a"}, {"l", "b"}});
+  harness_.clock().Advance(59min);
+  harness_.Trim();
+  EXPECT_EQ(Publish({{"k", "a"}}), "0 duplicate");
+  harness_.clock().Advance(2min);
+  EXPECT_EQ(Publish({{"k", "other"}}), "2 first");
+  harness_.clock().Advance(59min + 30s);
+  harness_.Trim();
+  EXPECT_EQ(Publish({{"k", "other"}}), "2 duplicate");
+  EXPECT_EQ(harness_.log().stats().idempotency_keys, 3U);
+  EXPECT_EQ(harness_.log().stats().expired_idempotency_keys, 1U);
+}
+
+TEST_P(IdempotencyContract, ALibrarysOwnResendIsNoDuplicate) {
+  producer_ = "first process";
+  EXPECT_EQ(Publish({{"k", "a"}}), "0 first");
+  EXPECT_EQ(Publish({{"k", "a"}}), "0 first");
+  producer_ = "second process";
+  EXPECT_EQ(Publish({{"k", "a"}}), "0 duplicate");
+  EXPECT_EQ(Publish({{"k", "a"}}), "0 duplicate");
+}
+
+TEST_P(IdempotencyContract, ADelayedAttemptIsNotStoredAfterItsResendWasRefused) {
+  Publish({{"k", "a"}});
+  producer_ = "process";
+  EXPECT_EQ(Publish({{"k", "b"}}), "IDEMPOTENCY_KEY_REUSED");
+  harness_.clock().Advance(61min);
+  EXPECT_EQ(Publish({{"k", "b"}}), "SEQUENCE_TOO_OLD");
+}
+
+TEST_P(IdempotencyContract, KeysMoveWithTheirLog) {
+  Publish({{"k", "a"}, Increment("l", "7")});
+  std::promise<void> sealed;
+  ASSERT_TRUE(harness_.log().Seal("t", [&] { sealed.set_value(); }));
+  sealed.get_future().wait();
+  MovingPlace place;
+  std::string rows;
+  ASSERT_TRUE(harness_.log().Export("t", 1 << 20, place, rows).ok());
+  LogHarness other{DiskKind()};
+  ASSERT_TRUE(other.log().Import(rows, [this](std::string_view) { return settings_; }).ok());
+  EXPECT_EQ(ResultOf(other, Begin(other, {{"k", "a"}, Increment("l", "7"), {"k", "b"}})),
+            "0 duplicate, 1 duplicate sum 7, IDEMPOTENCY_KEY_REUSED");
+}
+
+}  // namespace
+}  // namespace belfry::store
