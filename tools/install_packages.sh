@@ -84,7 +84,7 @@ list_packages() {
 
 # Tests and benchmarks start these themselves. Debian starts a service that it installs, now and at each boot; nobody
 # asked for that. What was there before stays as it was.
-services=(redis-server nats-server prometheus nginx haproxy rabbitmq-server)
+services=(redis-server nats-server prometheus nginx haproxy rabbitmq-server postgresql)
 
 # install_packages SECTION...
 install_packages() {

@@ -1,15 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """Answers of a model that survive a page reload and a dead server. Each answer has a topic with these messages:
 
-    {"question": ...}   {"at": 0, "text": ...}   {"at": 4, "text": ...} ...   {"done": true} or {"failed": "why"}
+    {"question": ...}                          the first
+    {"writer": W, "claim": true}               from here on, only the messages of W count
+    {"writer": W, "at": 4, "text": ...}        a piece, and the number of characters before it
+    {"writer": W, "done": true}, or {"failed": "why"}
 
 Writing an answer is a job of a consumer group, so another server continues it when its writer dies."""
 import asyncio
 import contextlib
+import json
 import os
 import pathlib
 import uuid
 from collections.abc import AsyncIterator
+from typing import Any
 
 from fastapi import Body, FastAPI, Header, HTTPException
 from fastapi.responses import FileResponse, StreamingResponse
@@ -39,32 +44,58 @@ app = FastAPI()
 app.router.lifespan_context = lifespan
 
 
-def is_end(part: dict[str, object]) -> bool:
-    return "done" in part or "failed" in part
+class Answer:
+    """Applies a topic's messages in order. A job can run twice at once, and all readers agree on which run counts."""
+
+    def __init__(self) -> None:
+        self.question = self.writer = self.text = ""
+        self.ended = False
+
+    def accepts(self, part: dict[str, Any]) -> bool:
+        """Whether the browser should see this message."""
+        if self.ended:
+            return False
+        if "claim" in part:
+            self.writer = part["writer"]
+            return False
+        if part.pop("writer", self.writer) != self.writer or part.get("at", len(self.text)) != len(self.text):
+            return False
+        self.question = part.get("question", self.question)
+        self.text += part.get("text", "")
+        self.ended = "done" in part or "failed" in part
+        return True
+
+
+async def load(topic: str) -> Answer:
+    answer = Answer()
+    async for message in Shared.client.fetch(topic):
+        answer.accepts(message.json())
+    return answer
 
 
 async def write(job: belfry.Job) -> None:
     """Continues the answer from what its topic has."""
-    client, topic = Shared.client, job.text()
-    parts = [message.json() async for message in client.fetch(topic)]
-    if not parts or any(map(is_end, parts)):
-        return
+    client, topic, writer = Shared.client, job.text(), uuid.uuid4().hex
     if job.attempt > ATTEMPTS:
         await client.publish(topic, {"failed": f"no answer after {ATTEMPTS} attempts"}, ack="stored")
         return
-    text = ""
-    for part in parts[1:]:
-        text = text[:part["at"]] + part["text"]
-    stored = []
-    async for piece in model.generate(parts[0]["question"], text):
+    # Claim first, so that an earlier run cannot add to the text that is loaded.
+    await client.publish(topic, {"writer": writer, "claim": True}, ack="stored")
+    answer = await load(topic)
+    if answer.ended or not answer.question:
+        return
+    length, stored = len(answer.text), []
+    async for piece in model.generate(answer.question, answer.text):
         job.extend_deadline()
-        stored.append(client.publish_nowait(topic, {"at": len(text), "text": piece}, ack="stored"))
-        text += piece
+        stored.append(client.publish_nowait(topic, {"writer": writer, "at": length, "text": piece}, ack="stored"))
+        length += len(piece)
         # Normally the model need not wait for the disk.
         while stored and (stored[0].done() or len(stored) > 100):
             await stored.pop(0)
     await asyncio.gather(*stored)
-    await client.publish(topic, {"done": True}, ack="stored")
+    await client.publish(topic, {"writer": writer, "done": True}, ack="stored")
+    if not (await load(topic)).ended:
+        raise RuntimeError("another run has claimed the answer, and may not finish it")
 
 
 @app.post("/answers")
@@ -80,12 +111,16 @@ async def read(answer: uuid.UUID, last_event_id: str = Header("", regex=r"^([0-9
                ) -> StreamingResponse:
     """Server-sent events: the answer from its start, or after the last event that the browser has."""
     client, topic = Shared.client, f"answers.{answer}"
-    if not [message async for message in client.fetch(topic, limit=1)]:
+    # Retention removes the question first.
+    if not [message async for message in client.fetch(topic, limit=1) if "question" in message.json()]:
         raise HTTPException(404, "there is no such answer")
 
     async def events() -> AsyncIterator[str]:
-        async with client.subscribe(topic, start=belfry.After(last_event_id) if last_event_id else "earliest") as parts:
-            while True:
+        so_far = Answer()
+        # The browser has the messages up to this offset, but they still decide which later ones count.
+        seen = int(last_event_id.partition("-")[2] or -1)
+        async with client.subscribe(topic, start="earliest") as parts:
+            while not so_far.ended:
                 try:
                     message = await asyncio.wait_for(anext(parts), KEEP_ALIVE_SECONDS)
                 except asyncio.TimeoutError:
@@ -93,9 +128,9 @@ async def read(answer: uuid.UUID, last_event_id: str = Header("", regex=r"^([0-9
                     continue
                 except StopAsyncIteration:  # This server is closing. The browser reconnects to another.
                     return
-                yield f"id: {message.id}\ndata: {message.text()}\n\n"
-                if is_end(message.json()):
-                    return
+                part = message.json()
+                if so_far.accepts(part) and message.position and message.position.offset > seen:
+                    yield f"id: {message.id}\ndata: {json.dumps(part)}\n\n"
     return StreamingResponse(events(), media_type="text/event-stream", headers={"Cache-Control": "no-store"})
 
 

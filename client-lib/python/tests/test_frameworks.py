@@ -157,6 +157,51 @@ async def test_an_answer_survives_a_reload_and_a_dead_server(stage, broker):
                 assert response.status == status
 
 
+# Each run of the job has words of its own. A file named after a run and a word lets that word through.
+TWO_RUNS = """
+import asyncio, itertools, os, model, uvicorn
+runs = itertools.count(1)
+async def generate(question, so_far):
+    run = next(runs)
+    for number in range(len(so_far.split()), 4):
+        while not os.path.exists(f"{os.environ['GATES']}/{run}-{number}"):
+            await asyncio.sleep(0.01)
+        yield f"{'one' if run == 1 else 'two'}{number} "
+model.generate = generate
+uvicorn.run("app:app", fd=int(os.sys.argv[1]), log_level="warning")
+"""
+
+
+async def test_an_answer_whose_job_runs_twice_has_the_words_of_one_run_after_the_other(stage, broker, tmp_path):
+    command(broker, "topic", "set", "--wildcard", "answers.>", "--replay", "disk", "--retain-age", "1h")
+    _, port = stage.serve("-c", TWO_RUNS, "FD", paths=[ROOT / "examples/fastapi-answers"],
+                          env={"BELFRY_SERVERS": broker.address, "GATES": str(tmp_path)})
+    client = await stage.connect(broker)
+    async with aiohttp.ClientSession() as http:
+        async with http.post(f"http://{HOST}:{port}/answers", json={"question": "Why?"}) as response:
+            answer = (await response.json())["id"]
+        log = await client.subscribe(f"answers.{answer}", start="earliest")
+
+        async def until(field, value):
+            while (await anext(log)).json().get(field) != value:
+                pass
+
+        async def let_through(run, number):
+            (tmp_path / f"{run}-{number}").touch()
+            await until("text", f"{'one' if run == 1 else 'two'}{number} ")
+
+        await let_through(1, 0)
+        await client.publish("answers.jobs", f"answers.{answer}", ack="stored")
+        await until("claim", True)
+        for run, number in [(2, 1), (1, 1), (1, 2), (2, 2), (2, 3), (1, 3)]:
+            await let_through(run, number)
+        events = [event async for event in events_of(http, f"http://{HOST}:{port}/answers/{answer}")]
+        assert "".join(part.get("text", "") for _, part in events) == "one0 two1 two2 two3 "
+        assert events[-1][1] == {"done": True}
+        assert [event async for event in events_of(http, f"http://{HOST}:{port}/answers/{answer}",
+                                                   events[2][0])] == events[3:]
+
+
 async def test_forked_socketio_servers_do_not_take_each_others_packets_for_their_own(stage, broker):
     packets = await (await stage.connect(broker)).subscribe("socketio")
     stage.output_of("-c", f"""

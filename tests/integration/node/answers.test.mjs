@@ -30,7 +30,7 @@ const read = (server, path, lastId) => new EventStream(`${server.url}${path}/eve
 before(async () => {
   broker = await stage.startBroker();
   execFileSync(join(bin, 'belfry'), ['--server', `${HOST}:${broker.ports.grpc}`, 'topic', 'set', '--wildcard', 'answers.>',
-    '--replay', 'disk', '--retain-age', '1h']);
+    '--replay', 'disk', '--keys', '2', '--retain-age', '1h']);
   [a, b] = await Promise.all([startServer(stage, broker), startServer(stage, broker)]);
 });
 after(async () => {
@@ -72,7 +72,7 @@ test('the answer of a server that is killed ends, too', async () => {
   const reader = read(a, answer);
   await begun(reader);
   await b.kill();
-  assert.deepEqual(await ended(reader), { failed: 'the server that wrote this answer has gone' });
+  assert.deepEqual(await ended(reader), { failed: 'it was not written to its end' });
   const later = read(a, answer);
   await ended(later);
   assert.deepEqual(later.texts, reader.texts);
@@ -87,7 +87,7 @@ test('a page can be loaded again, and stops an answer that another server writes
   await page.goto(`${b.url}${answer}`);
   await page.locator('p', { hasText: 'Are we there yet?' }).waitFor();
   await page.reload();
-  await page.locator('h1', { hasText: LONG }).waitFor();
+  await page.locator('p', { hasText: 'You asked: Are we there yet?' }).waitFor();
   await page.locator('button', { hasText: 'Stop' }).click();
   await page.locator('a', { hasText: 'Ask again' }).waitFor();
   const text = await page.locator('p').textContent();

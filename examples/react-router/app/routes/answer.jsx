@@ -10,20 +10,16 @@ export async function action({ params }) {
   return null;
 }
 
-// The question is the first message.
-const withPart = (answer, part) => (part.question ? { ...part, text: '' } : { ...answer, ...part, text: answer.text + (part.text ?? '') });
-
 export default function Page({ params }) {
   const [answer, setAnswer] = useState({ text: '' });
   const fetcher = useFetcher();
   useEvents(`/answers/${params.id}/events`, '', (event, close) => {
-    const part = event.type === 'gap' ? { text: ' (some words are missing) ' } : JSON.parse(event.data);
+    const part = JSON.parse(event.data);
     if (part.done || part.failed) close();
-    setAnswer(before => withPart(before, part));
+    setAnswer(before => ({ ...part, text: before.text + (part.text ?? '') }));
   });
   return (
     <main>
-      <h1>{answer.question}</h1>
       <p>{answer.text}</p>
       {answer.failed && <p role="alert">The answer ends here: {answer.failed}.</p>}
       {answer.done || answer.failed ?
