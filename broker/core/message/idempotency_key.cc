@@ -7,12 +7,9 @@
 #include <cstring>
 #include <iterator>
 
-#include "broker/core/node/mutant.h"
-
 namespace belfry::core {
 
 IdempotencyKey::Name IdempotencyKey::NameOf(std::string_view user, std::string_view key) {
-  if (Mutated(Mutant::kIdempotencyKeyWithoutUser)) user = {};
   fmt::memory_buffer text;
   fmt::format_to(std::back_inserter(text), "{}:{}{}", user.size(), user, key);
   std::array<uint8_t, SHA256_DIGEST_LENGTH> digest{};

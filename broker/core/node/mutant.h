@@ -205,7 +205,7 @@ enum class Mutant : uint8_t {
   kMovedSubscriberUncounted,
   kCrossedCutIgnored,
   kNextLeaderLacksCut,
-  // message/idempotency_key.cc; broker/store/idempotency_rows.cc
+  // publishing/ingress.cc; broker/store/idempotency_rows.cc
   kIdempotencyKeyWithoutUser,
   kIdempotencyKeyNotStored,
 };

@@ -5,6 +5,7 @@
 
 #include "broker/core/message/value_change.h"
 #include "broker/core/node/group_requests.h"
+#include "broker/core/node/mutant.h"
 #include "broker/core/publishing/identity_headers.h"
 #include "common/check.h"
 #include "common/topic/client_topics.h"
@@ -295,9 +296,10 @@ PublishOutcome Ingress::Gather(const wire::PublishView& publish, std::string_vie
   stamp.budget = &context_.node.memory;
   Append& append = AppendFor(topic.topic);
   if (!publish.idempotency_key.empty() && HonoursIdempotencyKeys(&topic)) {
+    const std::string_view user = Mutated(Mutant::kIdempotencyKeyWithoutUser) ? "" : principal;
     append.idempotency_keys.push_back(
         {.record = static_cast<uint32_t>(append.records.size()),
-         .name = IdempotencyKey::NameOf(principal, publish.idempotency_key)});
+         .name = IdempotencyKey::NameOf(user, publish.idempotency_key)});
   }
   append.records.push_back(Record::Encode(publish, stamp));
   std::vector<SequenceRun>& runs = append.sequences;

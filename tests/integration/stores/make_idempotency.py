@@ -4,7 +4,7 @@
 
 usage: make_idempotency.py BIN FOLDER     BIN: the programs of the release; FOLDER: a new one, as stores/idempotency-1
 
-The broker sees a made-up boot ID. Time between two boots does not count, so the keys have not expired in any later test.
+The broker sees a made-up boot ID. Time between two boots does not count, so the keys never expire.
 """
 import json
 import os
