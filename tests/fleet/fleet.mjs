@@ -32,8 +32,8 @@ export class Fleet extends Stage {
     this.#libraries = libraries;
     // A group on a live topic is interrupted when its replication factor changes.
     const calls = layout === 'edge' ? '' : 'calls';
-    const { call, ...others } = RECEIVERS;
-    this.#ledger = new Ledger(calls === '' ? others : { ...others, call });
+    const { call, keyed, ...others } = RECEIVERS;
+    this.#ledger = new Ledger({ ...others, ...(calls !== '' && { call }), ...(libraries === undefined && { keyed }) });
     const storage = await this.cluster(SETTINGS);
     this.nodes = { a: storage[0], b: storage[1], c: storage[2] };
     const edge = layout === 'spread' ? undefined : await this.startNode('edge');
