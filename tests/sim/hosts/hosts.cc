@@ -68,6 +68,7 @@ class HostCluster {
       const bool changes = step < 40 || (command_ && !command_->answer);
       if (random_.OneIn(changes ? steps_per_fault_ / 2 : steps_per_fault_)) Disturb(AnyId());
       if (random_.OneIn(steps_per_repair_)) Repair();
+      if (step == kSteps - 50 && loses_disks_ && result_.lost_disks == 0) LoseDisk(AnyId());
       if (random_.OneIn(25)) Operate(AnyId());
       if (random_.OneIn(2)) Publish(AnyId(), static_cast<size_t>(1 + step / 60));
       if (step % 8 == 0) retries_.Add(TopicOf(static_cast<size_t>(step / 8) % topics_));
