@@ -110,7 +110,7 @@ class Bench:
                        else {"belfry": LABELS["belfry"], self.theirs: options.compare})
         self.systems = [each for each in self.labels if each != "nats" or not options.unix]
         self.binaries = {"belfry": options.bin}
-        # The folders of other client libraries than this tree's.
+        # The load generators of other revisions, by system.
         self.loads = {}
         self.servers = {}
         # How many of RATES in a row each system did not keep up with.

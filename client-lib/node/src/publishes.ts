@@ -7,9 +7,8 @@
 //                                which the log recognizes it; of all else nobody can say whether it was published
 //
 // A message whose result was reported is never sent again: a batch that goes back to waiting is split around such messages.
-// Messages of one frame have the same ack and the same time limit, and all or none have an idempotency key.
-// Requests have frames of their own, which are encoded when they are sent:
-// each says how much time it has left, and one that has ended is left out.
+// Messages of one frame have the same ack and the same time limit, and all or none have an idempotency key. Requests have frames of
+// their own, which are encoded when they are sent: each says how much time it has left, and one that has ended is left out.
 import { randomBytes } from 'node:crypto';
 import type { Frame } from './call.js';
 import { describe, isGiven } from './arguments.js';
