@@ -35,8 +35,8 @@ constexpr Entry kEntries[] = {
     // docs/use/request-reply.md explains keyed requests.
     {ErrorCode::kBadHeader, "BAD_HEADER",
      "a header name is empty or not UTF-8 without control characters, the key and headers exceed "
-     "32 KiB, belfry-if, belfry-add, belfry-ttl, belfry-hold or belfry-lease is malformed, or a "
-     "request to a key-value topic has no key",
+     "32 KiB, belfry-if, belfry-add, belfry-ttl, belfry-hold, belfry-lease or belfry-renew is "
+     "malformed, or a request to a key-value topic has no key",
      false},
     {ErrorCode::kTooManySubscriptions, "TOO_MANY_SUBSCRIPTIONS",
      "the session has reached limits.subscriptions; use wildcards or raise the limit", false},

@@ -15,6 +15,7 @@ inline constexpr std::string_view kValueAddHeader = "belfry-add";
 inline constexpr std::string_view kValueTtlHeader = "belfry-ttl";
 inline constexpr std::string_view kHoldHeader = "belfry-hold";
 inline constexpr std::string_view kLeaseHeader = "belfry-lease";
+inline constexpr std::string_view kRenewHeader = "belfry-renew";
 // Of the message that frees a lease: the holders whose turn it is, separated by spaces.
 inline constexpr std::string_view kNextHeader = "belfry-next";
 // Why a value was removed: "expired", "left" or "gone".

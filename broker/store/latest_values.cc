@@ -153,7 +153,11 @@ AppendPart LatestValues::TakeHold(const core::ValueChange& change, const Value* 
     done.sum = lease ? core::ParseSum(*lease).value_or(0) : NextLeaseNumber();
     decided.Add(kLeaseHeader, fmt::format("{}", *done.sum));
   }
-  record = Decided(request, request.payload, *record, std::move(decided));
+  // The entry may have the data of another holder's later join.
+  const bool is_current = holds && change.renews && change.renews->epoch == handle_->epoch() &&
+                          change.renews->offset <= before->offset;
+  const wire::MessageView& data = is_current ? stored : request;
+  record = Decided(data, data.payload, *record, std::move(decided));
   return done;
 }
 

@@ -7,6 +7,7 @@
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/make_error.h"
 #include "common/headers.h"
+#include "common/message_id.h"
 
 namespace belfry::client {
 namespace {
@@ -69,7 +70,7 @@ void HeldValues::Add(ClaimPointer claim, std::string data) {
     if (key.kind == Claim::Kind::kMember && has_other_data) {
       // Also instead of a release that has not been sent yet.
       key.stage = Key::Stage::kToWrite;
-      ++key.version;
+      key.changed_at = ++key.version;
     }
     WatchContact();
     Reconcile(name);
@@ -92,6 +93,7 @@ void HeldValues::Update(ClaimPointer claim, std::string data) {
     own->data = data;
     if (key->kind == Claim::Kind::kMember) all.splice(all.end(), all, own);
     Doubt(*key);
+    key->changed_at = key->version;
     Reconcile(name);
   });
 }
@@ -372,6 +374,10 @@ void HeldValues::Write(const Name& name, Key& key) {
   options.headers.emplace_back(kHoldHeader,
                                std::to_string(leave_after.count()) + "ms " + own_topic());
   if (is_lease && !releases) options.headers.emplace_back(kLeaseHeader, "new");
+  // A write that only checks must not replace the data of another client's later join.
+  if (!is_lease && !releases && key.stored_at >= key.changed_at) {
+    options.headers.emplace_back(kRenewHeader, MessageId(key.as_of));
+  }
   key.written = true;
   key.write = ++writes_;
   const auto on_outcome = [this, name, releases, write = key.write,
@@ -408,6 +414,7 @@ void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
   if (!outcome.ok() && !is_taken) return EndClaims(key, outcome.error);
   core_.ConfirmTopic(name.topic);
   key.as_of = outcome.position.value_or(Position());
+  key.stored_at = version;
   if (is_taken) key.written = false;
   const auto number = static_cast<uint64_t>(outcome.sum.value_or(0));
   if (std::exchange(key.lease_number, number) != number) {

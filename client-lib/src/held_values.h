@@ -74,6 +74,9 @@ class HeldValues final : public LibraryPart {
     uint64_t write = 0;
     // Rises when the write under way is not enough any more.
     uint64_t version = 0;
+    // The versions at which a member's data last changed, and which the broker has stored.
+    uint64_t changed_at = 0;
+    uint64_t stored_at = 0;
     // The broker may count this client among the holders.
     bool written = false;
     // Of the last outcome; older messages are no news.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/store/holder_watch.h"
+#include "common/message_id.h"
 #include "common/wire/header_block.h"
 #include "tests/contract/log_harness.h"
 
@@ -69,6 +70,16 @@ class HeldValuesContract : public testing::TestWithParam<LogKind> {
     wire::HeaderBlock headers;
     if (!holder.empty()) headers.Add(kHoldHeader, "5s " + TopicOf(holder));
     if (lease) headers.Add(kLeaseHeader, "new");
+    return Write(headers, key, data, sequence);
+  }
+  core::AppendPart Renew(std::string_view holder, std::string_view data, core::Position last) {
+    wire::HeaderBlock headers;
+    headers.Add(kHoldHeader, "5s " + TopicOf(holder));
+    headers.Add(kRenewHeader, MessageId(last));
+    return Write(headers, "ann", data, 0);
+  }
+  core::AppendPart Write(const wire::HeaderBlock& headers, std::string_view key,
+                         std::string_view data, uint64_t sequence) {
     core::Append append{.topic = topic_,
                         .producer_id = sequence == 0 ? "" : "producer",
                         .sequences = {{std::max<uint64_t>(sequence, 1), 1}},
@@ -120,6 +131,20 @@ TEST_P(HeldValuesContract, AMemberLeavesWithItsLastHolder) {
   Hold("b", "ann", "");
   EXPECT_THAT(LogFrom(0), ElementsAre("ann=1 a", "ann=2 a b", "ann=3 b a", "ann=3 b", "ann= left"));
   EXPECT_EQ(topic_->values(), 0u);
+}
+
+TEST_P(HeldValuesContract, ARenewalKeepsTheDataOnlyIfTheHoldersLastWriteStillCounts) {
+  const auto epoch = topic_->epoch();
+  Hold("a", "ann", "1");
+  Hold("b", "ann", "2");
+  Renew("a", "1", {epoch, 0});
+  EXPECT_THAT(Values(), ElementsAre("ann=2 b a"));
+  Renew("a", "lost tail", {epoch, 9});
+  Renew("a", "other log", {epoch + 1, 0});
+  Hold("b", "ann", "");
+  Renew("b", "removed", {epoch, 1});
+  EXPECT_THAT(LogFrom(3), ElementsAre("ann=lost tail b a", "ann=other log b a", "ann=other log a",
+                                      "ann=removed a b"));
 }
 
 TEST_P(HeldValuesContract, TheValuesOfAHolderThatIsGoneLeaveTogether) {

@@ -130,6 +130,25 @@ TEST_F(Presence, AClientThatIsCutOffLosesItsMembersAndJoinsThemAgain) {
   EXPECT_THAT(room.Take(1), ElementsAre("joined ann"));
 }
 
+TEST_F(Presence, AGapDoesNotBringBackTheDataOfAnEarlierJoin) {
+  Start(
+      "[session]\ngrace = \"0s\"\n"
+      "[[topics]]\nmatch = \"short\"\nreplay = \"memory\"\nkeys = 10\nretain_messages = 5\n");
+  TcpProxy proxy(broker_->grpc_port());
+  const auto client = NewClient(proxy.address());
+  const auto other = NewClient();
+  Hold first = Joined(*client, "short", "ann", "old");
+  proxy.Refuse(true);
+  proxy.Reset();
+  const Hold second = Joined(*other, "short", "ann", "new");
+  for (int i = 0; i < 300; ++i) ASSERT_TRUE(other->Put("short", "x", "x").get().ok());
+  proxy.Refuse(false);
+  ASSERT_TRUE(WaitFor([&] { return other->Get("short", "ann")->position()->offset > 300; }));
+  EXPECT_EQ(other->Get("short", "ann")->payload(), "new");
+  first.Update("newer");
+  EXPECT_TRUE(WaitFor([&] { return other->Get("short", "ann")->payload() == "newer"; }));
+}
+
 TEST_F(Presence, MembersReturnWhenTheirLogIsLostOrTheirKeyRemoved) {
   const auto client = NewClient();
   const Hold ann = Joined(*client, "memory", "ann");

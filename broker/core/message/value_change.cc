@@ -70,11 +70,14 @@ std::optional<ValueChange> ValueChange::Of(const wire::HeadersView& headers) {
     } else if (header.key == kLeaseHeader) {
       change.lease = true;
       good = good && header.value == "new";
+    } else if (header.key == kRenewHeader) {
+      change.renews = ParseId(header.value);
+      good = good && change.renews;
     }
   });
   // A held value ends with its holders, not after a time.
   if (change.hold ? change.add || change.ttl != Duration(0) : change.lease) return std::nullopt;
-  if (!good) return std::nullopt;
+  if (!good || (change.renews && !change.hold)) return std::nullopt;
   return change;
 }
 

@@ -9,6 +9,7 @@
 //     belfry-hold: 10s HOLDER   the value stays while a client subscribes to HOLDER, and so much
 //                               longer. With an empty payload: that client lets go of it
 //     belfry-lease: new    with belfry-hold: only if no other client has the key
+//     belfry-renew: ID     with belfry-hold: keeps the payload of the holder's write ID or later
 //
 // Threads: values. Errors: Of gives none for a header that says something else.
 #pragma once
@@ -56,6 +57,7 @@ struct ValueChange {
   Duration ttl{0};
   std::optional<Hold> hold{};
   bool lease = false;
+  std::optional<Position> renews{};
 
   static std::optional<ValueChange> Of(const wire::HeadersView& headers);
 };
@@ -64,7 +66,7 @@ struct ValueChange {
 inline bool ChangesValue(std::string_view header) {
   return header.starts_with("belfry-") &&
          (header == kValueIfHeader || header == kValueAddHeader || header == kValueTtlHeader ||
-          header == kHoldHeader || header == kLeaseHeader);
+          header == kHoldHeader || header == kLeaseHeader || header == kRenewHeader);
 }
 
 // Whether this message to a key-value topic removes its key's entry, or a holder of it.

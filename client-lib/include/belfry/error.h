@@ -30,8 +30,8 @@ struct Error {
     // The payload exceeds limits.payload_bytes, or 16 KiB for an ephemeral key.
     kPayloadTooLarge = 3,
     // A header name is empty or not UTF-8 without control characters, the key and headers exceed 32
-    // KiB, belfry-if, belfry-add, belfry-ttl, belfry-hold or belfry-lease is malformed, or a
-    // request to a key-value topic has no key.
+    // KiB, belfry-if, belfry-add, belfry-ttl, belfry-hold, belfry-lease or belfry-renew is
+    // malformed, or a request to a key-value topic has no key.
     kBadHeader = 4,
     // The session has reached limits.subscriptions.
     kTooManySubscriptions = 5,

@@ -9,7 +9,7 @@ import type { Claim, ClaimOwner } from './claim.js';
 import { addressOf, hiddenFilter, SILENT, watch, type Link } from './client-topics.js';
 import { BelfryError, isShortage, type PublishError } from './errors.js';
 import type { Message } from './message.js';
-import { positionOfId, type Position } from './positions.js';
+import { idOfPosition, positionOfId, type Position } from './positions.js';
 import type { Published } from './publishes.js';
 import type { Serving } from './serving.js';
 import type { Subscription } from './subscription.js';
@@ -53,6 +53,9 @@ export class HeldKey implements ClaimOwner {
   #pause: Promise<void> | undefined;
   // Rises when the write under way is not enough any more.
   #version = 0;
+  // The versions at which a member's data last changed, and which the broker has stored.
+  #changedAt = 0;
+  #storedAt = -1;
   // The broker may count this client among the holders.
   #written = false;
   // Of the last outcome; older messages are no news.
@@ -81,7 +84,7 @@ export class HeldKey implements ClaimOwner {
       // Also instead of a release that has not been sent yet.
       this.#stage = 'to write';
       this.#tellReleased();
-      claim.since = ++this.#version;
+      claim.since = this.#changedAt = ++this.#version;
     } else if (this.#claims.length > 1) {
       claim.onTaken();
     }
@@ -89,6 +92,7 @@ export class HeldKey implements ClaimOwner {
   }
   update(claim: Claim): number {
     if (this.kind === 'member') this.#claims = [...this.#claims.filter(other => other !== claim), claim];
+    this.#changedAt = this.#version + 1;
     this.doubt();
     return this.#version;
   }
@@ -213,6 +217,8 @@ export class HeldKey implements ClaimOwner {
       // A release goes by the holder alone.
       'belfry-hold': `${claim?.leaveAfter ?? 10_000}ms ${this.#owner.holder()}`,
       'belfry-lease': claim?.kind === 'lease' ? 'new' : undefined,
+      // A write that only checks must not replace the data of another client's later join.
+      'belfry-renew': claim?.kind === 'member' && this.#storedAt >= this.#changedAt ? idOfPosition(this.#asOf!) : undefined,
     };
     const outcome = await this.#owner.link.connection.publishes.add(this.topic, claim?.data ?? '', { ack: 'stored', key: this.key, headers })
       .catch((error: PublishError) => error);
@@ -239,6 +245,7 @@ export class HeldKey implements ClaimOwner {
     this.#asOf = taken ? positionOfId(outcome.currentId ?? '0-0') : outcome.position!;
     this.#owner.onOutcome(this.#asOf.epoch);
     if (taken) this.#written = false;
+    else this.#storedAt = version;
     const number = taken ? 0 : outcome.sum ?? 0;
     // The claim that this write was for has ended.
     if (this.#stage === 'to release') return;

@@ -47,6 +47,22 @@ test('a restart with topics in memory: members join again, and a lease is lost',
   assert.ok((await watcher.acquire('memory.jobs', 'job')).number > lost.number);
 });
 
+test('a gap does not bring back the data of an earlier join', async () => {
+  const broker = await stage.broker({ config: `${config}retain_messages = 5\n`, sets: ['session.grace=0s'] });
+  const proxy = await stage.proxy(broker);
+  const [client, other] = await Promise.all([stage.connect(proxy, QUIET), stage.connect(broker)]);
+  const first = await client.join('memory.room', 'ann', 'old', { leaveAfter: '1h' });
+  proxy.refuse(true);
+  proxy.cut();
+  await other.join('memory.room', 'ann', 'new');
+  for (let at = 0; at < 300; ++at) await other.put('memory.room', 'x', 'x');
+  proxy.refuse(false);
+  await eventually('the member is renewed', async () => (await other.get('memory.room', 'ann')).position.offset > 300);
+  assert.equal((await other.get('memory.room', 'ann')).text(), 'new');
+  await first.update('newer');
+  assert.equal((await other.get('memory.room', 'ann')).text(), 'newer');
+});
+
 test('a waiter that has seen no message gets the lease when the log and its holder are lost together', async () => {
   const broker = await stage.broker({ config });
   const [holder, waiter] = await Promise.all([stage.connect(broker), stage.connect(broker)]);

@@ -123,6 +123,23 @@ async def test_a_cut_connection_resumes_without_a_loss(stage, broker):
     assert (await texts(messages, 2), stage.notices) == (["swallowed", "own"], [])
 
 
+async def test_a_gap_does_not_bring_back_the_data_of_an_earlier_join(stage):
+    broker = stage.broker(config='[[topics]]\nmatch = "short"\nreplay = "memory"\nkeys = 10\nretain_messages = 5\n',
+                          session__grace="0s")
+    proxy = await stage.proxy(broker)
+    client, other = await stage.connect(proxy), await stage.connect(broker)
+    first = await client.join("short", "ann", "old", leave_after=3600)
+    proxy.swallows = True
+    await other.join("short", "ann", "new")
+    for _ in range(300):
+        await other.put("short", "x", "x")
+    changes = await other.subscribe("short")
+    proxy.cut()
+    assert await texts(changes, 1) == ["new"]
+    await first.update("newer")
+    assert await texts(changes, 1) == ["newer"]
+
+
 async def test_a_holder_that_is_cut_off_stops_before_the_next_starts(stage):
     broker = stage.broker(**QUICK)
     proxy = await stage.proxy(broker)

@@ -48,6 +48,8 @@ class HeldKey:
         self._paused = False
         # Rises when the write under way is not enough any more.
         self._version = 0
+        # The versions at which a member's data last changed, and which the broker has stored.
+        self._changed_at, self._stored_at = 0, -1
         # The broker may count this client among the holders.
         self._written = False
         self._seen: Message | None = None
@@ -67,7 +69,7 @@ class HeldKey:
         if self.kind == "member":
             self._stage = "to write"  # Also instead of a release that has not been sent yet.
             self._tell_released()
-            claim.since = self._version = self._version + 1
+            claim.since = self._changed_at = self._version = self._version + 1
         elif len(self.claims) > 1:
             claim.on_taken()
         self.reconcile()
@@ -77,6 +79,7 @@ class HeldKey:
         if self.kind == "member":
             self.claims.remove(claim)
             self.claims.append(claim)
+            self._changed_at = self._version + 1
         self.doubt()
         return self._version
 
@@ -211,6 +214,9 @@ class HeldKey:
         self._topic.timers.clear(self._turn)
         headers = {"belfry-hold": f"{claim.leave_after_ms if claim else 10_000}ms {self._topic.holder.name}",
                    "belfry-lease": "new" if claim and self.kind == "lease" else None}
+        # A write that only checks must not replace the data of another client's later join.
+        if claim and self.kind == "member" and self.as_of is not None and self._stored_at >= self._changed_at:
+            headers["belfry-renew"] = self.as_of.id
         try:
             result = self.connection.publishes.add(self._topic.name, claim.data if claim else b"", STORED,
                                                    tail_of(STORED, self.key, headers))
@@ -250,6 +256,7 @@ class HeldKey:
         self.as_of = position or Position(NO_EPOCH, 0)
         self._topic.on_result(self.as_of.epoch)
         self._written = not taken
+        self._stored_at = version
         if self._stage == "to release":  # The claim that this write was for has ended.
             return
         if self._version == version:
