@@ -8,6 +8,6 @@
 
 namespace belfry::frontend::http {
 
-extern const PageFile kPageFiles[26];
+extern const PageFile kPageFiles[37];
 
 }  // namespace belfry::frontend::http

@@ -42,6 +42,16 @@ export async function picture(page, name) {
   if (process.env.BELFRY_SCREENSHOTS) await page.screenshot({ path: join(process.env.BELFRY_SCREENSHOTS, `${name}.png`) });
 }
 
+/** Lets `change` edit the JSON of each answer to these requests; for an API call, each of its items. */
+export const changeAnswers = (page, pattern, change) => page.route(pattern, async (route) => {
+  const response = await route.fetch();
+  const text = await response.text();
+  const isCall = route.request().method() === "POST";
+  const lines = (isCall ? text.trim().split("\n") : [text]).map((line) => JSON.parse(line));
+  for (const each of lines.map((line) => (isCall ? line.item : line)).filter(Boolean)) change(each);
+  await route.fulfill({ response, body: lines.map((line) => `${JSON.stringify(line)}\n`).join("") });
+});
+
 /** As the browser does when the user switches to another tab, and back. */
 export const setHidden = (page, hidden) => page.evaluate((value) => {
   Object.defineProperty(document, "hidden", { value, configurable: true });

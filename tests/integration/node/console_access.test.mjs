@@ -17,6 +17,7 @@ const as = (user) => ({ authorization: `Basic ${base64(`${user}:example`)}` });
 const FETCH = ["Fetch", { topic: "log.a" }];
 const PUBLISH = ["Publish", { messages: [{ topic: "log.a", payload: base64(SECRET), ack: "ACK_LEVEL_STORED" }] }];
 const GUARDED = [FETCH, PUBLISH, ["Subscribe", { filters: [{ text: "log.a" }] }], ["ListDeadLetters", { group: "g" }], ["DeleteTopic", { topic: "log.a" }],
+  ["ListPendingMessages", { group: "g" }],
   ["SetTopic", { topic: "log.a", settings: { retain_messages: 1 } }], ["ChangeGroup", { group: "g", action: "ACTION_DISCARD_ALL" }]];
 
 const stage = new Stage();
@@ -101,6 +102,18 @@ test("a visitor can log in where the default user needs no password", async () =
   await see(page, "#access", "Logged in as reader");
   await follow(page, "Live");
   await see(page, "#tail .note.bad", "may not subscribe");
+});
+
+test("a restricted user's lists are not given the totals of the node", async () => {
+  for (let i = 0; i < 7; ++i) {
+    for (const topic of [`shop.${i}`, `hidden.${i}`]) await post(users, "Publish", { messages: [{ topic }] }, as("root"));
+  }
+  const page = await openTab(browser, users.url, problems, { extraHTTPHeaders: as("other") });
+  await see(page, "#topics tr", "shop.");
+  await see(page, "#topics h2", "among those that you may see");
+  await see(page, "#own h2", "of all users");
+  assert.doesNotMatch(await page.locator("#lists").textContent(), /hidden\.|\d of |There are no replay topics yet/);
+  await page.close();
 });
 
 test("a page of another site can neither read nor act", async (t) => {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { connect } from "../../../client-lib/node/dist/index.js";
 import { launchBrowser } from "./browser.mjs";
-import { dialog, follow, openTab, picture, post, press, see, startNode } from "./console.mjs";
+import { changeAnswers, dialog, follow, openTab, picture, post, press, see, startNode } from "./console.mjs";
 import { HOST, Stage, eventually } from "./support.mjs";
 
 const stage = new Stage();
@@ -132,7 +132,8 @@ test("jobs have failed", async () => {
   await declined.locator("summary").first().click();
   await press(declined.locator(".opened"), "Retry");
   await eventually("one is retried", () => done.length === 1);
-  await press(declined, "Retry these 3");
+  await press(declined, "Retry these 3…");
+  await press(dialog(page), "Retry");
   await eventually("the others are", () => done.length === 4);
   assert.deepEqual(done.sort(), [1, 2, 4, 5]);
 
@@ -157,6 +158,7 @@ test("a topic has no history", async () => {
   await page.getByLabel("Replay").selectOption("disk");
   await picture(page, "rule-dialog");
   await press(dialog(page), "Add rule");
+  await see(page, "#toast", "Saved for room:*: replay on disk");
   await see(page, "tr", /room:\*Redis pattern/);
 
   b.belfry("pub", "room:1", "kept", "--ack", "stored");
@@ -193,7 +195,7 @@ test("the disk fills up", async () => {
   await press(page, "Change…");
   await page.getByLabel("Retain up to (messages)").fill("10");
   await press(dialog(page), "Save");
-  await see(page, "dialog", /This change deletes messages.*90/);
+  await see(page, "dialog", /This change deletes messages.*log\.debug: retained up to 10 messages.*90/);
   await press(dialog(page), "Delete messages");
   await see(page, "#settings", "up to 10 messages");
 });
@@ -218,9 +220,35 @@ test("pages of topics from all shards and nodes are the whole list", async () =>
   assert.deepEqual(listed.map(({ topic, log }) => [topic, log?.head]), names.map((name) => [name, name.includes("live") ? undefined : 1]));
 });
 
+test("the overview fits a screen, starts with the cluster, and leaves out Belfry's own topics", async () => {
+  const tab = await openTab(browser, a.url, problems, { viewport: { width: 1366, height: 900 } });
+  await see(tab, "#groups tr", "billing");
+  await see(tab, "#sessions tbody tr:nth-child(5)");
+  assert.doesNotMatch(await tab.locator("#lists").textContent(), /belfry\./);
+  const [all, own, end, banner] = await tab.evaluate(() => [["all", "top"], ["own", "top"], ["own", "bottom"], ["banner", "height"]]
+    .map(([id, side]) => document.getElementById(id).getBoundingClientRect()[side]));
+  assert.ok(all < own);
+  assert.ok(end - banner <= 900, `the page ends at ${end - banner}`);
+  await picture(tab, "overview");
+  await tab.close();
+});
+
+test("a cut between two other nodes is on the map, in the table and in the banner", async () => {
+  const tab = await openTab(browser, `${a.url}#/cluster`, problems);
+  await see(tab, "#nodes tr", /^b.*up/);
+  assert.equal(await tab.locator(".map .link.broken").count(), 0);
+  await changeAnswers(tab, "**/status.json?cluster", ({ statuses }) => (statuses.find(({ node_id }) => node_id === "c").unlinked_nodes = ["b"]));
+  await see(tab, ".map .link.broken", "b to c: no link");
+  await see(tab, "#nodes tr", /^b.*no link to c/);
+  await see(tab, "#nodes tr", /^c.*no link to b/);
+  await see(tab, "#notices li", "Nodes b and c have no link to each other");
+  await picture(tab, "cluster-cut");
+  await tab.unrouteAll({ behavior: "ignoreErrors" });
+  await tab.close();
+});
+
 test("a node is lost, and then quorum", async () => {
   await follow(page, "Overview");
-  await picture(page, "overview");
   await c.kill();
   await see(page, "#notices li", "node c");
   await follow(page.locator("#notices"), /^Cluster/);

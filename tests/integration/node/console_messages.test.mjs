@@ -41,7 +41,7 @@ test("the box publishes, and the tail shows the message", async () => {
   await page.getByLabel("Key").fill("ann");
   await page.getByLabel("Headers").fill("trace: a: b\n");
   await press(page, "Publish");
-  await see(page, "#publish .note.good", "Stored at offset 0, for 1 subscriber");
+  await see(page, "#publish .note.good", "Stored at offset 0, for 0 subscribers.");
   await page.locator("#tail summary", { hasText: "ann" }).click();
   await see(page, ".opened dd", "trace: a: b");
   assert.equal(await page.locator(".payload").textContent(),
@@ -104,6 +104,80 @@ test("history goes backwards, and by key and time", async () => {
   await page.close();
 });
 
+test("history opens at an offset", async () => {
+  const page = await open("topic/log.pages?tab=history");
+  await page.getByLabel("At offset").fill("60");
+  await press(page, "Show");
+  await see(page, "details.marked:first-child", "m60");
+  assert.match(page.url(), /offset=60/);
+  await follow(page, "Newer");
+  await see(page, "details:last-child", "m61");
+  for (const [offset, selector, text] of [["0", "details.marked", "m0"], ["5000", ".note.warn", "does not exist yet"], ["-1", ".note.bad", "not an offset"]]) {
+    await page.goto(`${node.url}#/topic/log.pages?tab=history&offset=${offset}`);
+    await see(page, selector, text);
+  }
+  await page.close();
+});
+
+test("MessagePack is shown decoded, and as hex", async () => {
+  await client.publish("log.packed", Buffer.from("82a474797065a463686174a26964cfffffffffffffffff", "hex"), { ack: "stored" });
+  const page = await open("topic/log.packed?tab=history");
+  await page.locator("summary", { hasText: '{"type":"chat","id":18446744073709551615}' }).click();
+  await see(page, ".payload", '"type": "chat"');
+  await picture(page, "msgpack");
+  await press(page, "Hex");
+  await see(page, ".payload.hex", "82 a4 74");
+  await page.close();
+});
+
+test("a wildcard is a filter on every page, and a topic with such a name stays reachable", async () => {
+  await client.publish("wild.eu.lobby", "first");
+  const page = await open("search?q=wild.%3E");
+  await see(page, "#topics li", "wild.eu.lobby");
+  await page.locator("#topics li", { hasText: "wildcard filter" }).getByRole("link").click();
+  await see(page, "#list tr", "wild.eu.lobby");
+  await follow(page, "Live");
+  await see(page, "#tail h2 .badge", "live");
+  await client.publish("wild.us.lobby", "second");
+  await see(page, "#tail summary", /wild\.us\.lobby.*second/);
+  assert.equal(await page.locator("#publish").count(), 0);
+
+  await follow(page, "Open the topic with this literal name");
+  await follow(page, "Live");
+  await see(page, "#tail .empty", "Waiting for messages");
+  await press(page, "Publish");
+  await see(page, "#publish .note.good");
+  await page.goto(`${node.url}#/topics?prefix=wild.*`);
+  await follow(page.locator("#list"), "wild.>");
+  await see(page, ".note", "the one topic with this literal name");
+
+  for (const [address, text] of [
+    ["client/web?topic=wild.*", "is a wildcard filter"], ["topic/wild.%23", "Did you mean wild.>?"], ["search?q=wild.%2B.lobby", "Did you mean wild.*.lobby?"],
+    ["topic/sales*?tab=live", "not as a Redis pattern"],
+  ]) {
+    await page.goto(`${node.url}#/${address}`);
+    await see(page, ".note.warn", text);
+  }
+  await page.goto(`${node.url}#/rules`);
+  await press(page, "Add a rule…");
+  await page.getByLabel("Match").fill("wild.#");
+  await see(page, "dialog .note.warn", "# and + are literal characters");
+  await page.close();
+});
+
+test("warnings have a colour that links do not have, and both are legible", async () => {
+  for (const colorScheme of ["light", "dark"]) {
+    const page = await open("topic/wild.%23", { colorScheme });
+    await see(page, ".note.warn a");
+    const [link, warning, ground] = await page.evaluate(() => [[".note.warn a", "color"], [".note.warn", "borderLeftColor"], ["body", "backgroundColor"]]
+      .map(([selector, property]) => getComputedStyle(document.querySelector(selector))[property].match(/\d+/g).map(Number)));
+    assert.ok(Math.hypot(...link.map((value, i) => value - warning[i])) > 120, colorScheme);
+    const luminance = (rgb) => rgb.reduce((all, value, i) => all + [0.2126, 0.7152, 0.0722][i] * ((value / 255 + 0.055) / 1.055) ** 2.4, 0.05);
+    for (const colour of [link, warning]) assert.ok(Math.abs(Math.log(luminance(colour) / luminance(ground))) > Math.log(4.5), `${colorScheme} ${colour}`);
+    await page.close();
+  }
+});
+
 test("a large payload is cut short until it is asked for", async () => {
   await client.publish("log.large", `${"é".repeat(50_000)} the end`, { ack: "stored" });
   const page = await open("topic/log.large?tab=history");
@@ -151,7 +225,8 @@ test("dead letters whose reasons differ only in an id are one group, and a doubl
   fails = false;
   let changes = 0;
   page.on("request", (asked) => (changes += asked.url().endsWith("/ChangeGroup")));
-  await page.getByRole("button", { name: "Retry these 30" }).dblclick();
+  await page.getByRole("button", { name: "Retry these 30…" }).dblclick();
+  await dialog(page).getByRole("button", { name: "Retry" }).dblclick();
   await see(page, "#toast", "Retrying 30 dead letters");
   await see(page, "#dead", "No dead letters are waiting");
   assert.equal(changes, 1);
@@ -304,7 +379,8 @@ test("every page fits a phone", async () => {
   const { session_id } = node.rows("sessions")[0];
   for (const [address, selector] of [
     ["", "#topics td"], ["topics", "#list td"], ["rules", "td"], ["topic/log.chat", "#subscribers td"], ["topic/log.chat?tab=live", "#tail .empty"],
-    ["topic/log.chat?tab=history", "summary"], ["clients", "td"], [`session/${session_id}?topic=a`, ".verdict"], ["groups", "td"],
+    ["topic/log.chat?tab=history", "summary"], ["clients", "td"], ["publishers", "td"], ["topic/log.%3E", "#list td"],
+    [`session/${session_id}?topic=a`, ".verdict"], ["groups", "td"],
     ["group/mail", ".reason"], ["cluster", "#disks td"], ["node/town-1", "#disks td"], ["search?q=log", "#clients li"], ["nothing", ".empty"],
   ]) {
     await page.goto(`${node.url}#/${address}`);

@@ -71,7 +71,7 @@ test("a reader that is behind is seen, and a name with HTML in it stays text", a
 
   await see(row("topics", TOPIC));
   await see(row("replay", TOPIC).filter({ hasText: /, [\d,]+ behind/ }));
-  await see(row("sessions", "127.0.0.1:"));
+  await see(row("sessions", "connected"));
   assert.equal(await page.locator("img").count(), 1, "the bell alone");
 
   // What is shown is gathered once a second at most.
@@ -83,7 +83,7 @@ test("a reader that is behind is seen, and a name with HTML in it stays text", a
   assert.equal(topic.topic, TOPIC);
   assert.equal(topic.log.readers, 1);
   assert.ok(topic.log.slowest.behind > 0);
-  await see(row("replay", TOPIC).filter({ hasText: topic.log.epoch }).filter({ hasText: "300" }));
+  await see(row("replay", TOPIC).filter({ hasText: "300" }));
 
   reader.kill("SIGCONT");
   await see(row("replay", TOPIC).filter({ hasText: "up to date" }));
@@ -103,7 +103,7 @@ test("a page that has just been opened shows the last minutes", async () => {
 });
 
 test("a healthy session is not called slow", async () => {
-  await see(row("sessions", "127.0.0.1:").filter({ hasText: "connected" }));
+  await see(row("sessions", "connected"));
   // It was behind a moment ago.
   await eventually("the page does not call it slow", async () =>
     (await status()).slow_sessions_total === 0 && !/slow/i.test(await page.locator("#sessions").textContent()));
@@ -121,7 +121,7 @@ test("a topic and a session have views of their own", async () => {
   await shared.close();
 
   await page.goBack();
-  const session = row("sessions", "127.0.0.1:").locator("a").first();
+  const session = row("sessions", "connected").locator("a").first();
   const client = await session.textContent();
   await session.click();
   await see(delivered(page).filter({ hasText: "300" }));
@@ -212,16 +212,14 @@ test("the page of any node shows the topics and sessions of all", async () => {
   const shown = (section, text) => here.locator(`#${section} tbody tr`, { hasText: text });
   await see(shown("topics", "town.square").filter({ hasText: "320" }));
   await see(shown("nodes", "south").filter({ hasText: "up" }));
-  assert.equal(await here.locator("#regions").isVisible(), false);
-  assert.equal(await here.locator("#nodes th", { hasText: "Region" }).isVisible(), false);
   assert.doesNotMatch(await here.locator("#content").textContent(), /WebSocket/);
   // What is of one node says so.
   await see(here.locator("#own h2", { hasText: "Node north" }).filter({ hasText: "this node only" }));
   await see(here.locator("#sums .figure", { hasText: "across 2 nodes" }));
   await here.setViewportSize({ width: 360, height: 700 });
   const tops = await here.evaluate(() =>
-    ["notices", "topics", "replay", "nodes", "own"].map((id) => document.getElementById(id).getBoundingClientRect().top));
-  assert.deepEqual(tops, [...tops].sort((a, b) => a - b), "on a phone problems and topics come first");
+    ["notices", "all", "nodes", "topics", "replay", "own"].map((id) => document.getElementById(id).getBoundingClientRect().top));
+  assert.deepEqual(tops, [...tops].sort((a, b) => a - b), "on a phone problems and the cluster come first");
   await here.setViewportSize({ width: 1280, height: 720 });
   const statusPage = "**/status.json?cluster";
   await here.route(statusPage, async (route) => {
@@ -235,7 +233,7 @@ test("the page of any node shows the topics and sessions of all", async () => {
   await see(here.locator("#figures .figure", { hasText: /, 1 WebSocket$/ }));
   await see(here.locator("#sums .figure", { hasText: "across 2 nodes, 2 WebSockets" }));
   await here.unroute(statusPage);
-  await shown("sessions", "south").locator("a").first().click();
+  await shown("sessions", "connected").locator("a").first().click();
   await see(delivered(here).filter({ hasText: "320" }));
   await see(line(here, "Node").filter({ hasText: "south" }));
 
@@ -255,7 +253,7 @@ test("with labels it shows where each node is, and the regions", async () => {
   at(near, "pub", "news", "x".repeat(10_000), "--count", "200");
 
   const here = await browser.newPage();
-  await here.goto(`http://${HOST}:${near.ports.http}/`);
+  await here.goto(`http://${HOST}:${near.ports.http}/#/cluster`);
   const cell = (section, name, label, text) =>
     here.locator(`#${section} tr`, { has: here.locator("td.name", { hasText: name }) }).locator(`[data-label="${label}"]`, { hasText: text });
   await see(here.locator("#about", { hasText: "region ams · zone canal" }));

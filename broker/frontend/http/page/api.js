@@ -97,7 +97,8 @@ export async function call(method, request, options = {}) {
 export const pollList = (method, request, parameters = {}, options = {}) =>
   poll([method, request, parameters], (signal) => list(method, request, { ...parameters, signal }), options);
 
-export const pollCall = (method, request, options = {}) => poll([method, request], (signal) => call(method, request, { signal }), options);
+/** With its own `key`, the poll keeps its data while the request changes. */
+export const pollCall = (method, request, { key = [method, request], ...options } = {}) => poll(key, (signal) => call(method, request, { signal }), options);
 
 /** The cluster's Overview. */
 export const pollStatus = () => poll("status", async (signal, { data: before }) => {

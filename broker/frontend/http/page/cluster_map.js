@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster as a picture: its nodes on a circle, those of a region side by side in one area. A node's ring is its replicas
-// that are in sync, and the lines are the links of the node that serves this page.
+// that are in sync, and the lines are the links of the node that serves this page, and the cuts between other nodes.
 import { h } from "./dom.js";
 import { milliseconds, visible } from "./format.js";
 import { addressOf } from "./routes.js";
@@ -15,6 +15,13 @@ const LABEL_CHARACTERS_MAX = 16;
 export const isUp = ({ state }) => ["self", "up", "drained"].includes(state);
 export const toneOf = (node) => (node.state === "left" ? "faint" : node.state === "down" ? "bad"
   : !isUp(node) || node.state === "drained" || node.copies?.whole < node.copies?.groups ? "warn" : "good");
+
+/** The pairs of node ids that have no link to each other, although the node that serves this page reaches both. */
+export function cutsOf({ nodes, statuses }) {
+  const reached = new Set(nodes.filter((node) => isUp(node) && node.state !== "self").map(({ node_id }) => node_id));
+  const pairs = statuses.flatMap(({ node_id, unlinked_nodes }) => unlinked_nodes.map((other) => [node_id, other].sort()));
+  return [...new Map(pairs.filter((pair) => pair.every((id) => reached.has(id))).map((pair) => [JSON.stringify(pair), pair])).values()];
+}
 
 // Names of machines differ at their end.
 const shortened = (name) => visible(name.length > LABEL_CHARACTERS_MAX ? `…${name.slice(1 - LABEL_CHARACTERS_MAX)}` : name);
@@ -33,14 +40,15 @@ function nodeMark(node) {
     text("label", { x, y: y < -1 ? y - NODE_RADIUS - 9 : y + NODE_RADIUS + 17 }, shortened(node.node_id)));
 }
 
-function linkMark(from, node) {
+function linkMark(from, node, isLinked) {
   const [a, b] = [from.place, node.place];
   const trip = node.sending?.round_trip_us;
-  const words = !isUp(node) ? "no link" : trip > 0 ? milliseconds(trip) : "…";
+  const words = !isLinked ? "no link" : trip > 0 ? milliseconds(trip) : "…";
   // Near the far end, where the lines have fanned out.
   const part = Math.max(0.5, 1 - 80 / Math.hypot(b.x - a.x, b.y - a.y));
   const [x, y] = [a.x + part * (b.x - a.x), a.y + part * (b.y - a.y)];
-  return h("g.link", { key: node.node_id, class: isUp(node) ? "" : "broken" },
+  return h("g.link", { key: `${from.node_id} ${node.node_id}`, class: isLinked ? "" : "broken" },
+    h("title", `${visible(from.node_id)} to ${visible(node.node_id)}: ${words}`),
     h("line", { x1: a.x, y1: a.y, x2: b.x, y2: b.y }),
     h("rect", { x: x - 28, y: y - 9, width: 56, height: 18, rx: 9 }),
     text("trip", { x, y: y + 3.5 }, words));
@@ -59,8 +67,9 @@ const regionMark = (name, members) => h("g.region", { key: name, class: members.
   h("path", { d: `M${members.map(({ place }) => `${place.x},${place.y}`).join(" L")} Z`, "stroke-width": 2 * MARGIN }),
   text("label", labelPlace(members), shortened(name)));
 
-/** `nodes`: the ClusterNodes of an Overview. */
-export function clusterMap(nodes) {
+/** For an Overview. */
+export function clusterMap(status) {
+  const { nodes } = status;
   const regions = [...new Set(nodes.map(({ region }) => region))];
   const radius = nodes.length === 1 ? 0 : Math.max(115, (nodes.length * ROOM) / (2 * Math.PI));
   const placed = regions.flatMap((name) => nodes.filter(({ region }) => region === name)).map((node, i) => {
@@ -74,6 +83,7 @@ export function clusterMap(nodes) {
   const [top, width, height] = [Math.min(...ys) - margin, 2 * (radius + MARGIN + 10), Math.max(...ys) - Math.min(...ys) + 2 * margin];
   return h("svg.map", { viewBox: `${-width / 2} ${top} ${width} ${height}`, width: width * 1.15, role: "group", "aria-label": "The nodes of the cluster" },
     regions.filter(Boolean).map((name) => regionMark(name, placed.filter(({ region }) => region === name))),
-    placed.filter((node) => node !== self && node.state !== "left").map((node) => linkMark(self, node)),
+    placed.filter((node) => node !== self && node.state !== "left").map((node) => linkMark(self, node, isUp(node))),
+    cutsOf(status).map((pair) => linkMark(...pair.map((id) => placed.find(({ node_id }) => node_id === id)), false)),
     placed.map(nodeMark));
 }

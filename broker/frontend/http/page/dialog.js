@@ -5,7 +5,7 @@ import { sentence } from "./format.js";
 import { button, form } from "./parts.js";
 import { refresh } from "./watch.js";
 
-const TOAST_MS = 8000;
+const TOAST_MS = 12_000;
 const toasts = document.body.appendChild(Object.assign(document.createElement("div"), { id: "toast", role: "status" }));
 let toastTimer;
 let acting = false;
@@ -24,24 +24,37 @@ function toast(text, tone) {
 export const problemOf = (error) =>
   (error.code === "NO_RESPONSE" ? "The node did not answer, so the change may or may not have happened." : sentence(error.message));
 
-/** The click handler of a change that needs no confirmation. `run` returns the text of its result. A double click counts once. */
+/** The click handler of a change that needs no confirmation. `run` returns the text of its result, if any. A double click counts once. */
 export const act = (run) => async (event) => {
   if (acting || event.detail > 1) return;
   acting = true;
-  await run().then((result) => toast(result, "good"), (error) => toast(problemOf(error), "bad"));
+  await run().then((result) => result && toast(result, "good"), (error) => toast(problemOf(error), "bad"));
   refresh();
   acting = false;
 };
 
-/** Asks, and then calls `run(values of the body's fields)`, which returns the text of its result, if there is one. */
-export function ask({ title, body, action, destroys, run }) {
+/**
+ * Asks, and then calls `run(values of the body's fields)`, which returns the text of its result, if there is one.
+ * `warning(values)` may return a text while the user types.
+ */
+export function ask({ title, body, action, destroys, warning = () => null, run }) {
   const dialog = document.body.appendChild(document.createElement("dialog"));
   dialog.setAttribute("aria-label", title);
   dialog.onclose = () => dialog.remove();
-  const show = (busy, problem) => render(dialog, form("", submit,
-    h("h2", title), body,
-    problem && h("p.note.bad", { role: "alert" }, problem),
-    h("div.actions", button("Cancel", () => dialog.close()), h("button", { class: destroys ? "danger" : "primary", disabled: busy }, action))));
+  let isBusy, warned;
+  // Problems appear below the buttons, which therefore stay in place.
+  function show(busy, problem) {
+    isBusy = busy;
+    render(dialog, form("", submit,
+      h("h2", title), body,
+      h("div.actions", button("Cancel", () => dialog.close()), h("button", { class: destroys ? "danger" : "primary", disabled: busy }, action)),
+      problem && h("p.note.bad", { role: "alert" }, problem),
+      warned && h("p.note.warn", { role: "status" }, warned)));
+  }
+  dialog.oninput = ({ target }) => {
+    warned = warning(Object.fromEntries(new FormData(target.form)));
+    show(isBusy);
+  };
   async function submit(values) {
     show(true);
     try {

@@ -5,6 +5,7 @@
 const SVG = "http://www.w3.org/2000/svg";
 // The user changes these, so they are set only when the description changes.
 const INPUT = new Set(["value", "checked", "open"]);
+const HELD_SPARE_ROWS = 20;
 
 // A child is identified by its key, or else by its place among the arguments, so a child that comes and goes does not
 // shift the others.
@@ -55,7 +56,17 @@ function update(node, tree) {
   }
 }
 
-function patch(parent, children) {
+// A held list (steady.js) keeps its rows in their order. Those that have left it are marked, and new rows go to its end.
+function heldRows(list, described) {
+  const rows = new Map([...list.children].map((row) => [row.treeId, described.get(row.treeId) ?? row.tree]));
+  // Under a resting pointer, a list whose rows keep changing must not grow for ever.
+  const most = 2 * described.size + HELD_SPARE_ROWS;
+  for (const [id, tree] of described) if (rows.size < most) rows.set(id, tree);
+  return rows;
+}
+
+function patch(parent, described) {
+  const children = parent.hasAttribute("data-held") ? heldRows(parent, described) : described;
   const kept = new Map();
   for (const node of [...parent.childNodes]) {
     if (children.has(node.treeId)) kept.set(node.treeId, node);
@@ -68,6 +79,10 @@ function patch(parent, children) {
     if (node === next) next = next.nextSibling;
     else parent.insertBefore(node, next);
   }
+  if (!parent.hasAttribute("data-list")) return;
+  const ids = [...described.keys()];
+  for (const row of parent.children) row.toggleAttribute("data-gone", !described.has(row.treeId));
+  parent.toggleAttribute("data-behind", children.size !== ids.length || [...children.keys()].some((id, i) => id !== ids[i]));
 }
 
 export const render = (parent, ...children) => patch(parent, flatten(children));

@@ -10,6 +10,7 @@ export const rate = (n) => (n > 0 && n < 99.95 ? tenths : whole).format(n);
 export const perSecond = (n) => `${rate(n)} /s`;
 export const milliseconds = (us) => `${tenths.format(us / 1000)} ms`;
 export const plural = (n, noun, nouns = `${noun}s`) => `${count(n)} ${n === 1 ? noun : nouns}`;
+export const joined = (names) => (names.length > 1 ? `${names.slice(0, -1).join(", ")} and ${names.at(-1)}` : names.join(""));
 
 export function bytes(n) {
   let unit = 0;

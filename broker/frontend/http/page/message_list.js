@@ -69,13 +69,14 @@ function payloadView(state, shown, loadWhole) {
     views[format]());
 }
 
-function detailsOf({ id, message, loadWhole, lines = [], actions }) {
+function detailsOf({ id, message, loadWhole, showsTopic, lines = [], actions }) {
   const state = watch(["message", id, message.offset]);
   state.view ??= payloadView(state, message, loadWhole);
   return h("div.opened",
     message.payload_bytes > 0 && state.view,
     facts([
       ...lines,
+      ["Topic", showsTopic && link("topic", message.topic)],
       ["Key", message.key && h("bdi", label(message.key))],
       ["Time", `${localTime(Math.floor(message.time_unix_us / 1000)).replace("T", " ")} ${TIME_ZONE}`],
       ["Publisher", message.publisher && link("user", message.publisher)],
@@ -87,7 +88,8 @@ function detailsOf({ id, message, loadWhole, lines = [], actions }) {
 
 /**
  * A row is { id, text } for a remark, or { id, message }. Optional are `lead`, the cells before the payload; `tags`, those
- * after it; `ifEmpty`, what an empty payload means; and for the opened message `lines` of facts, `actions` and `loadWhole()`.
+ * after it; `ifEmpty`, what an empty payload means; `showsTopic`; `isMarked`; and for the opened message
+ * `lines` of facts, `actions` and `loadWhole()`.
  */
 export function messageList(name, rows, onOpen = () => {}) {
   const opened = watch(["opened", name], new Set());
@@ -96,14 +98,15 @@ export function messageList(name, rows, onOpen = () => {}) {
     opened[target.open ? "add" : "delete"](id);
     redraw();
   };
-  return h("div.messages", rows.map((row) => {
+  return h("div.messages", { "data-list": true }, rows.map((row) => {
     const { id, message, text, lead, tags } = row;
     if (!message) return h("p.remark", { key: id }, text);
-    return h("details", { key: id, ontoggle: toggle(id), open: opened.has(id) },
+    return h("details", { key: id, class: row.isMarked && "marked", ontoggle: toggle(id), open: opened.has(id) },
       h("summary",
         lead ?? [
           message.offset !== undefined && h("span.offset", count(message.offset)),
           h("time", moment(message.time_unix_us)),
+          row.showsTopic && h("bdi.topic", visible(message.topic)),
           message.key && badge(h("bdi", label(message.key)), "key"),
         ],
         preview(message, row.ifEmpty), tags, h("span.size", bytes(message.payload_bytes))),

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The banner above every page: what needs attention, the worst first. The nodes word their own problems.
+import { cutsOf } from "./cluster_map.js";
 import { h } from "./dom.js";
 import { clock, plural, sentence, sum, visible } from "./format.js";
+import { lossText, stuckText } from "./groups.js";
 import { button } from "./parts.js";
 import { addressOf } from "./routes.js";
 import { redraw, refresh, watch } from "./watch.js";
@@ -35,6 +37,19 @@ function ofNodes({ node, statuses }) {
   return notices;
 }
 
+const ofCuts = (status) => cutsOf(status).map(([one, other]) => ({
+  text: `Nodes ${visible(one)} and ${visible(other)} have no link to each other.`, to: ["Cluster", addressOf("cluster")],
+}));
+
+function ofGroup(group) {
+  const about = (words, tone) => ({ text: `Consumer group ${visible(group.group)}${words}.`, tone, to: ["Group", addressOf("group", group.group)] });
+  return [
+    group.recent_loss && about(` ${lossText(group)}`, "bad"),
+    group.problem && about(`: ${visible(group.problem)}`),
+    group.stuck > 0 && about(` ${stuckText(group)}`),
+  ];
+}
+
 function ofLists(status) {
   const { lists_age_ms: ageMs, groups } = status;
   const withLetters = groups.filter((group) => group.dead_waiting > 0);
@@ -47,7 +62,7 @@ function ofLists(status) {
     status.slow_sessions_total > 0 && {
       text: `${plural(status.slow_sessions_total, "client is", "clients are")} slow or losing messages.`, to: ["Slow clients", addressOf("clients", "", { slow: 1 })],
     },
-    ...groups.filter((group) => group.problem).map(({ group, problem }) => ({ text: `Consumer group ${visible(group)}: ${visible(problem)}.`, to: ["Group", addressOf("group", group)] })),
+    ...groups.flatMap(ofGroup),
     withLetters.length > 0 && {
       text: `${plural(sum(withLetters, (group) => group.dead_waiting), "dead letter is", "dead letters are")} waiting.`,
       to: withLetters.length === 1 ? [visible(withLetters[0].group), addressOf("group", withLetters[0].group)] : ["Consumer groups", addressOf("groups")],
@@ -64,15 +79,15 @@ function ofSilence(last, error) {
 /** For the poll of the cluster's status. */
 export function banner({ data, error }) {
   const state = watch("banner");
-  const notices = error ? [ofSilence(data, error)] : data ? [...ofNodes(data), ...ofLists(data)] : [];
+  const notices = error ? [ofSilence(data, error)] : data ? [...ofCuts(data), ...ofNodes(data), ...ofLists(data)] : [];
   notices.sort((a, b) => (b.tone === "bad") - (a.tone === "bad"));
   const hidden = notices.length - shownAtFirst();
   const toggle = () => {
     state.all = !state.all;
     redraw();
   };
-  return h("div", { role: "status" }, h("ul", { id: "notices" },
+  return h("div", { id: "banner", role: "status" }, h("ul", { id: "notices", "data-list": true },
     (state.all || hidden < 2 ? notices : notices.slice(0, shownAtFirst())).map(({ text, tone = "warn", to }) =>
-      h("li", { class: tone }, h("span", text), to && to[1] !== location.hash && h("a", { href: to[1] }, to[0])))),
+      h("li", { key: `${String(text).replace(/\d[\d,.:]*/g, "")} ${to?.[1]}`, class: tone }, h("span", text), to && to[1] !== location.hash && h("a", { href: to[1] }, to[0])))),
   hidden > 1 && h("p.fold", button(state.all ? "Show fewer" : `Show ${hidden} more`, toggle, "plain")));
 }

@@ -1,23 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first page: the figures of this node and of the cluster, and the top of each list. It needs only status.json.
+// The first page, which fits about one screen: the cluster's figures, the top of each list, and the figures of this node. It
+// needs only status.json.
 import { pollStatus } from "./api.js";
 import { noClients, sessionTable } from "./clients.js";
-import { nodeTable, regionSection, replicaFigure } from "./cluster.js";
+import { nodeTable, replicaFigure } from "./cluster.js";
 import { h } from "./dom.js";
 import { bytes, count, perSecond, plural, rate, sum, visible } from "./format.js";
 import { graph } from "./graph.js";
-import { byLag, groupTable, isPartial } from "./groups.js";
+import { byUrgency, groupTable, noGroups } from "./groups.js";
+import { doubtAbout, unknown } from "./incomplete.js";
 import { code, empty, figure, heading, loaded, section, table } from "./parts.js";
 import { addressOf, link } from "./routes.js";
-import { lastPublish } from "./topics.js";
+import { messageCount, sizeOf } from "./size.js";
+import { lastPublish, unservedBadge } from "./topics.js";
 
-const ROWS = 10;
+const ROWS = 5;
+const OWN_TOPICS = "belfry.";
 // From there on queues are shed.
 const MEMORY_FULL = 0.7;
-const INCOMPLETE = "incomplete: some shards or nodes are unavailable";
 
 const websockets = (n) => (n > 0 ? `, ${plural(n, "WebSocket")}` : "");
-const topicColumn = { label: "Topic", kind: "name", show: (t) => link("topic", t.topic) };
+const topicColumn = { label: "Topic", kind: "name", show: (t) => [link("topic", t.topic), unservedBadge(t)] };
 
 function graphsOf({ node, history, time_unix_ms }) {
   const of = (values, about) => graph({
@@ -57,7 +60,8 @@ function ownFigures({ node, node_before: before, nodes }) {
 
 function clusterFigures(status) {
   const total = (read) => sum(status.statuses, read);
-  const across = `across ${plural(status.statuses.length, "node")}`;
+  const missing = status.missing_nodes.length;
+  const across = `across ${missing > 0 ? `${status.statuses.length} of ` : ""}${plural(status.statuses.length + missing, "node")}`;
   return h("div.figures", { id: "sums" },
     figure({ label: "Messages in", value: rate(total((s) => s.messages_in_per_s)), unit: " /s", remark: across }),
     figure({ label: "Deliveries", value: rate(total((s) => s.deliveries_out_per_s)), unit: " /s", remark: across }),
@@ -65,22 +69,32 @@ function clusterFigures(status) {
     replicaFigure(status));
 }
 
-// The first rows of a list. `all`: [text, address] of the whole list.
-function top({ id, title, rows, total, isBound, remark, all, nothing }, view) {
+// The first rows of a list. `all`: [text, address] of the whole list. `total`: its length, or with `isBound` at most its length.
+// `isWhole`: `rows` has all of them. `whether` and `stored` are as for listing().
+function top(status, { id, title, rows, total, isBound, isWhole = true, remark, all, whether, stored, nothing }, view) {
   const shown = rows.slice(0, ROWS);
-  const share = shown.length < total && `${shown.length} of ${isBound ? "up to " : ""}${count(total)}`;
-  return section({ id, title, remark: [share, remark].filter(Boolean).join(", "), actions: h("a", { href: all[1] }, all[0]) },
-    shown.length > 0 ? view(shown) : nothing && empty(nothing));
+  const doubt = doubtAbout({ stored });
+  // The nodes' totals also count what a restricted user may not see.
+  const share = status.restricted ? "among those that you may see" : doubt ? shown.length > 0 && "incomplete"
+    : shown.length > 0 && shown.length < total && `${shown.length} of ${isBound ? "up to " : ""}${count(total)}`;
+  return section({ id, title, remark: [share, status.restricted && doubt && "incomplete", remark].filter(Boolean).join(", "), actions: h("a", { href: all[1] }, all[0]) },
+    shown.length > 0 ? view(shown, { isBrief: true }) : doubt ? unknown(whether, doubt)
+      : empty(status.restricted || !isWhole ? "None to show here. Open the whole list to see the rest." : nothing));
 }
 
-const busiestTopics = (status) => top({
+// The fields of top() for a selection of `total` topics, without Belfry's own.
+function withoutOwn(topics, total) {
+  const rows = topics.filter(({ topic }) => !topic.startsWith(OWN_TOPICS));
+  const isWhole = topics.length >= total;
+  return { rows, isWhole, total: isWhole ? rows.length : total - (topics.length - rows.length), isBound: !isWhole };
+}
+
+const busiestTopics = (status) => top(status, {
   id: "topics",
   title: "Busiest topics",
-  rows: status.busiest_topics,
-  total: status.topics_total,
-  // A topic that is published to through several nodes counts for each.
-  isBound: status.statuses.length > 1,
+  ...withoutOwn(status.busiest_topics, status.topics_total),
   all: ["All topics", addressOf("topics")],
+  whether: "messages were published",
   nothing: ["Nothing was published in the last ten minutes. To publish a message: ", code("belfry pub town.square hello")],
 }, (rows) => table([
   topicColumn,
@@ -90,57 +104,67 @@ const busiestTopics = (status) => top({
   { label: "Last publish", show: lastPublish, tone: () => "faint" },
 ], rows, (t) => t.topic));
 
-const replayTopics = (status) => top({
+const replayTopics = (status) => top(status, {
   id: "replay",
   title: "Replay topics",
-  rows: status.replay_topics,
-  total: status.replay_topics_total,
-  remark: isPartial(status) && INCOMPLETE,
+  ...withoutOwn(status.replay_topics, status.replay_topics_total),
+  stored: true,
   all: ["Largest topics", addressOf("topics", "", { sort: "size" })],
-  nothing: !isPartial(status) && ["There are no replay topics yet. To enable replay for a topic: ", code("belfry topic set town.square --replay disk")],
+  whether: "there are replay topics",
+  nothing: ["There are no replay topics yet. To enable replay for a topic: ", code("belfry topic set town.square --replay disk")],
 }, (rows) => table([
   topicColumn,
-  { label: "First offset", kind: "offset", show: (t) => count(t.log.floor) },
-  { label: "Next offset", kind: "offset", show: (t) => count(t.log.head) },
-  { label: "Size", show: (t) => bytes(t.log.bytes) },
-  status.nodes.length > 1 && { label: "Replicas", show: (t) => count(Math.max(1, t.settings.replicas)) },
-  { label: "Epoch", kind: "code", show: (t) => t.log.epoch },
-  { label: "Readers", show: (t) => count(t.log.readers) },
+  { label: "Stored", show: ({ log }) => log && count(messageCount(log)) },
+  { label: "Size", show: sizeOf },
   {
     label: "Slowest reader",
     kind: "text",
-    show: ({ log: { slowest, readers } }) =>
-      (slowest ? [link("session", slowest.session_id, slowest.client_id), `, ${count(slowest.behind)} behind`] : readers > 0 && "up to date"),
+    show: ({ log }) => (log?.slowest ? [h("span.cut", link("session", log.slowest.session_id, log.slowest.client_id)), `, ${count(log.slowest.behind)} behind`] : log?.readers > 0 && "up to date"),
     tone: ({ log }) => (log.slowest ? "warn" : "faint"),
   },
 ], rows, (t) => t.topic));
 
-const listsOf = (status) => [
+const listsOf = (status) => h("div.columns", { id: "lists" },
   busiestTopics(status),
   replayTopics(status),
-  status.groups.length > 0 && top({
-    id: "groups", title: "Consumer groups", rows: byLag(status.groups), total: status.groups.length, remark: isPartial(status) && INCOMPLETE, all: ["All groups", addressOf("groups")],
+  top(status, {
+    id: "groups",
+    title: "Consumer groups",
+    rows: byUrgency(status.groups),
+    total: status.groups.length,
+    stored: true,
+    all: ["All groups", addressOf("groups")],
+    whether: "there are consumer groups",
+    nothing: noGroups(),
   }, groupTable),
-  regionSection(status),
-  status.nodes.length > 1 && section({ id: "nodes", title: "Nodes", actions: h("a", { href: addressOf("cluster") }, "Cluster") }, nodeTable(status)),
-  top({
+  top(status, {
     id: "sessions",
     title: "Clients",
     rows: status.slowest_sessions,
     total: sum(status.statuses, (node) => node.sessions),
     remark: status.slow_sessions_total > 0 && `${count(status.slow_sessions_total)} slow`,
     all: ["All clients", addressOf("clients")],
+    whether: "clients are connected",
     nothing: noClients(),
-  }, sessionTable),
-];
+  }, sessionTable));
+
+const ofAllUsers = ({ restricted }) => restricted && "of all users";
+
+const clusterSections = (status) => h("div.columns",
+  status.statuses.length > 0 && section({ id: "all", title: "Cluster", remark: ofAllUsers(status) }, clusterFigures(status)),
+  section({
+    id: "nodes", title: "Nodes", remark: status.nodes.length > ROWS && `${ROWS} of ${status.nodes.length}`, actions: h("a", { href: addressOf("cluster") }, "Map and details"),
+  }, nodeTable(status, { isBrief: true, rows: ROWS })));
 
 export const overviewPage = () => [
   heading({ title: "Overview" }),
   loaded(pollStatus(), (status) => {
     const isAlone = status.nodes.length < 2;
+    const remark = [!isAlone && "metrics for this node only", ofAllUsers(status)].filter(Boolean).join(", ");
+    const own = section({ id: "own", title: `Node ${visible(status.node.node_id)}`, remark }, graphsOf(status), ownFigures(status));
     return h("div", { id: "content" },
-      !isAlone && status.statuses.length > 0 && section({ id: "all", title: "All nodes", remark: "cluster totals; the tables below also cover all nodes" }, clusterFigures(status)),
-      section({ id: "own", title: `Node ${visible(status.node.node_id)}`, remark: !isAlone && "metrics for this node only" }, graphsOf(status), ownFigures(status)),
-      status.lists_age_ms === null ? section({ title: "Topics and clients" }, empty("Loading…")) : listsOf(status));
+      isAlone ? own : clusterSections(status),
+      status.lists_age_ms === null ? section({ title: "Topics and clients" }, empty("Loading…")) : listsOf(status),
+      !isAlone && own);
   }),
 ];

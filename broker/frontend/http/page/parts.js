@@ -40,29 +40,30 @@ const NOTHING = /^(0|0 B|0 \/s|–)$/;
 function cell({ label, kind, show, tone }, row) {
   const content = show(row) || "–";
   const state = typeof content === "string" && NOTHING.test(content) ? "none" : tone?.(row);
-  return h("td", { class: [kind, state].filter(Boolean).join(" "), "data-label": label }, content);
+  return h("td", { key: label, class: [kind, state].filter(Boolean).join(" "), "data-label": label }, content);
 }
 
 /**
  * Each column has a `label` and `show(row)`. Optional are `kind`: name, text, code, offset or buttons, and otherwise a
- * number; `tone(row)`; and `sort`: { href, direction }, where a direction marks the current order.
+ * number; `tone(row)`; and `sort`: { href, direction }, where a direction marks the current order. `keyOf` identifies a row, so
+ * that it keeps its place under the pointer.
  */
 export function table(columns, rows, keyOf) {
   const shown = columns.filter(Boolean);
   return h("div.frame", h("table",
     h("thead", h("tr", shown.map(({ label, kind, sort }) =>
-      h("th", { scope: "col", class: kind, "aria-sort": sort?.direction }, sort ? h("a", { href: sort.href }, label) : label)))),
-    h("tbody", rows.map((row) => h("tr", { key: keyOf?.(row) }, shown.map((column) => cell(column, row)))))));
+      h("th", { key: label, scope: "col", class: kind, "aria-sort": sort?.direction }, sort ? h("a", { href: sort.href }, label) : label)))),
+    h("tbody", { "data-list": true }, rows.map((row) => h("tr", { key: keyOf(row) }, shown.map((column) => cell(column, row)))))));
 }
 
-/** A limit that the user can raise: { limit, raise }. The node sends at most 10,000 rows. */
-export function growingLimit(key, first) {
+/** A limit that the user can raise: { limit, more }. The node sends at most 10,000 rows. */
+export function growingLimit(key, first, most = 9999) {
   const state = watch(["limit", key], { limit: first });
   const raise = () => {
-    state.limit = Math.min(state.limit * 4, 9999);
+    state.limit = Math.min(state.limit * 4, most);
     redraw();
   };
-  return { limit: state.limit, more: state.limit < 9999 ? h("p.pager", button("Show more", raise)) : note(`Only the first ${count(state.limit)} are shown.`) };
+  return { limit: state.limit, more: state.limit < most ? h("p.pager", button("Show more", raise)) : note(`Only the first ${count(state.limit)} are shown.`) };
 }
 
 export const missingNodes = (missing, what) => missing.map(({ node_id, reason }) =>
@@ -101,6 +102,10 @@ export const form = (kind, submit, ...body) => h("form", {
     submit(Object.fromEntries(new FormData(event.target)));
   },
 }, body);
+
+/** A choice that submits its form. `options`: texts by value. */
+export const choice = (name, value, options) => h("select", { name, value, onchange: ({ target }) => target.form.requestSubmit() },
+  Object.entries(options).map(([each, text]) => h("option", { value: each }, text)));
 
 /** A form whose values become parameters of the address. `resets`: parameters that no longer apply then. */
 export const filterForm = (action, resets, ...body) =>

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Users' bytes on the screen: text as text, JSON indented, anything else as hex. The node sends bytes in base64.
+// Users' bytes on the screen: text as text, JSON and MessagePack indented, anything else as hex. The node sends bytes in
+// base64.
 import { h } from "./dom.js";
 import { visible, visibleLines } from "./format.js";
+import { messagePackTokens, socketIoTokens } from "./msgpack.js";
 
 // A browser takes seconds to lay out more.
 const SHOWN_BYTES_MAX = 256 << 10;
@@ -33,12 +35,33 @@ export function label(base64) {
   return text === null ? `0x${hex(bytes).replaceAll(" ", "")}` : visible(text);
 }
 
-/** The start of a message's payload, in one line. */
-export function preview({ payload, payload_bytes }, ifEmpty = "empty") {
-  const bytes = decode(payload.slice(0, (PREVIEW_BYTES / 3) * 4));
-  const text = textOf(bytes, bytes.length < payload_bytes);
-  if (payload_bytes === 0) return h("span.preview.faint", ifEmpty);
+// Parsed values would round large numbers, reorder keys and drop duplicates.
+const jsonTokens = (text) => text.match(/"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g);
+
+// { format, tokens, isLikely } of a whole payload that is no text, if it is MessagePack or a frame of the Socket.IO adapter.
+function unpacked({ payload, payload_bytes }) {
+  const bytes = decode(payload);
+  if (bytes.length < payload_bytes || textOf(bytes) !== null) return null;
+  const [packed, framed] = [messagePackTokens(bytes), socketIoTokens(bytes, jsonTokens)];
+  // Many short binary payloads are a valid number by chance.
+  if (packed) return { format: "MessagePack", tokens: packed, isLikely: /^[{["]/.test(packed[0]) };
+  return framed && { format: "Socket.IO", tokens: framed, isLikely: true };
+}
+
+function previewOf(message) {
+  const bytes = decode(message.payload.slice(0, (PREVIEW_BYTES / 3) * 4));
+  const { tokens, isLikely } = unpacked(message) ?? {};
+  const text = isLikely ? tokens.slice(0, PREVIEW_BYTES).join("").slice(0, PREVIEW_BYTES) : textOf(bytes, bytes.length < message.payload_bytes);
   return h("bdi.preview", { class: text === null && "hex" }, text === null ? hex(bytes) : visibleLines(text).replace(/\s+/g, " "));
+}
+
+const previews = new WeakMap();
+
+/** The start of a message's payload, in one line. */
+export function preview(message, ifEmpty = "empty") {
+  if (message.payload_bytes === 0) return h("span.preview.faint", ifEmpty);
+  if (!previews.has(message)) previews.set(message, previewOf(message));
+  return previews.get(message);
 }
 
 function isJson(text) {
@@ -49,9 +72,7 @@ function isJson(text) {
   }
 }
 
-// From the text's own tokens: parsed values would round large numbers, reorder keys and drop duplicates.
-function indented(text) {
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g);
+function indented(tokens) {
   let depth = 0;
   const newLine = () => `\n${"  ".repeat(Math.min(depth, INDENT_MAX))}`;
   const isColoured = tokens.length <= COLOURED_TOKENS_MAX;
@@ -77,15 +98,20 @@ function hexDump(bytes) {
   return lines.join("\n");
 }
 
-/** The ways to show a message's payload, the best first: { JSON, Text, Hex }, each a function that returns the view. */
-export function viewsOf({ payload, payload_bytes }) {
+/** The ways to show a message's payload, the best first: by name, each a function that returns the view. */
+export function viewsOf(message) {
+  const { payload, payload_bytes } = message;
   const bytes = decode(payload);
   const text = textOf(bytes, bytes.length < payload_bytes);
   const block = (kind, content) => h("pre.payload", { class: kind, tabindex: 0 }, content);
+  const binary = unpacked(message);
+  const decoded = binary && { [binary.format]: () => block("", indented(binary.tokens)) };
   return {
-    ...(text !== null && isJson(text) && { JSON: () => block("", indented(text)) }),
+    ...(binary?.isLikely && decoded),
+    ...(text !== null && isJson(text) && { JSON: () => block("", indented(jsonTokens(text))) }),
     ...(text !== null && { Text: () => block("", visibleLines(text.slice(0, SHOWN_BYTES_MAX)) + (text.length > SHOWN_BYTES_MAX ? `\n${REST}` : "")) }),
     Hex: () => block("hex", hexDump(bytes)),
+    ...decoded,
   };
 }
 

@@ -3,6 +3,7 @@
 import { h } from "./dom.js";
 import { visible } from "./format.js";
 import { refresh } from "./watch.js";
+import { isFilter } from "./wildcards.js";
 
 /** { page, name, parameters } of the address bar. */
 export function currentRoute() {
@@ -33,13 +34,23 @@ export function go(address) {
   location.hash = address;
 }
 
-/** A link to the page of a topic, session, client, user, group or node. */
-export const link = (page, name, text = name, parameters = {}) =>
-  h("a", { href: addressOf(page, name, parameters) }, h("bdi", visible(text)));
+// Without `literal`, an address with such a name means the wildcard filter.
+const literally = (topic) => ({ literal: isFilter(topic) && 1 });
+
+/** The address of exactly one topic, whatever its name. */
+export const topicAddress = (topic, parameters = {}) => addressOf("topic", topic, { ...literally(topic), ...parameters });
+
+/** The parameters with which a client's page asks about exactly one topic. */
+export const aboutTopic = (topic) => ({ topic, ...literally(topic) });
+
+const anchor = (href, text) => h("a", { href }, h("bdi", visible(text)));
+
+/** A link to the page of one topic, session, client, user, group or node. */
+export const link = (page, name, text = name, parameters = {}) => anchor(page === "topic" ? topicAddress(name, parameters) : addressOf(page, name, parameters), text);
 
 /** A link to the topics that a filter matches. `kind`: "literal", "wildcard", "glob", or one that matches no topic. */
 export function filterLink(filter, kind) {
-  const isPattern = kind === "glob" || (kind === "wildcard" && /(^|\.)[*>](\.|$)/.test(filter));
-  if (isPattern) return link("topics", "", filter, { [kind === "glob" ? "glob" : "filter"]: filter });
-  return kind === "literal" || kind === "wildcard" ? link("topic", filter) : h("bdi", visible(filter));
+  if (kind === "glob") return link("topics", "", filter, { glob: filter });
+  if (kind === "wildcard") return anchor(addressOf("topic", filter), filter);
+  return kind === "literal" ? link("topic", filter) : h("bdi", visible(filter));
 }

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// The search box, and its page of results: topics by prefix; clients, users and consumer groups by any part of the name.
+// The search box, and its page of results: topics by prefix or wildcard filter; clients, users and consumer groups by any
+// part of the name.
 import { list, pollStatus } from "./api.js";
 import { h } from "./dom.js";
 import { count, plural, visible } from "./format.js";
-import { heading, loaded, missingNodes, section, textInput } from "./parts.js";
-import { addressOf, currentRoute, go, link } from "./routes.js";
-import { globOf } from "./topics.js";
+import { doubtAbout, incompleteNote, unknown } from "./incomplete.js";
+import { hasUsers, heading, loaded, section, textInput } from "./parts.js";
+import { addressOf, currentRoute, filterLink, go, link } from "./routes.js";
+import { doubtNote, matchOf } from "./topics.js";
 import { poll } from "./watch.js";
+import { doubtOf, isFilter } from "./wildcards.js";
 
 const SHOWN = 8;
-// The broker finds a whole name among any number of sessions. A part of a name is looked for among so many.
+// The broker also matches addresses, nodes and libraries, so names are picked from this many sessions.
 const SESSIONS_SEARCHED = 2000;
 const TYPING_MS = 250;
 let typing;
@@ -54,12 +57,13 @@ export function searchBox() {
 }
 
 // `rows`: [link, remark].
-const results = (rows) => h("ul.results", rows.filter(Boolean).map(([target, remark]) => h("li", target, h("span.faint", remark))));
+const results = (rows) => h("ul.results", { "data-list": true }, rows.filter(Boolean).map(([target, remark]) =>
+  h("li", { key: target.attributes.href }, target, h("span.faint", remark))));
 
 async function findSessions(q, signal) {
   const [named, some] = await Promise.all([
     list("ListSessions", { cluster: true, client: q }, { limit: SESSIONS_SEARCHED, signal }),
-    list("ListSessions", { cluster: true }, { limit: SESSIONS_SEARCHED, signal }),
+    list("ListSessions", { cluster: true }, { match: q, limit: SESSIONS_SEARCHED, signal }),
   ]);
   return { named, some };
 }
@@ -68,37 +72,53 @@ function clientResults(q, has, { named, some }) {
   const sessions = [...new Map([...named.items, ...some.items].map((session) => [session.session_id, session])).values()];
   const clients = sessions.filter((session, i) => has(session.client_id) || (i < named.items.length && session.principal !== q));
   const users = [...new Set(sessions.map(({ principal }) => principal).filter(has))];
+  const doubt = doubtAbout(named);
   return [
-    missingNodes(named.missing, "clients"),
+    incompleteNote(doubt),
     results([
       ...users.slice(0, SHOWN).map((user) => [link("user", user), "user"]),
       ...clients.slice(0, SHOWN).map((s) => [link("session", s.session_id, s.client_id), `client at ${visible(s.address)}, on node ${visible(s.node_id)}`]),
-      named.items.length === 0 && [link("client", q), "not connected under this exact name; ask why"],
+      some.items.length > Math.min(clients.length, SHOWN) && [link("clients", "", `…${q}…`, { match: q }), "all clients with this in their name, user, address, node or library"],
+      named.items.length === 0 && [link("client", q), doubt ? "unknown whether it is connected; ask why" : "not connected under this exact name; ask why"],
     ]),
-    (some.more || clients.length > SHOWN) && h("p.faint", some.more
-      ? `Parts of names were searched among ${count(SESSIONS_SEARCHED)} sessions. A whole name is always found.` : `${SHOWN} of ${count(clients.length)} clients.`),
   ];
+}
+
+function topicResults(q, busiest, { items, missing }) {
+  const found = new Map([...items, ...busiest].map((topic) => [topic.topic, topic]));
+  const doubt = doubtAbout({ missing, stored: true });
+  const unlisted = doubt ? "unknown whether it is in use" : hasUsers() ? "not in use, or hidden from you" : "not in use";
+  return [
+    // In a prefix, * does match any text.
+    !doubtOf(q)?.glob && doubtNote(q),
+    incompleteNote(doubt),
+    results([
+      isFilter(q) && [filterLink(q, "wildcard"), "wildcard filter: all matching topics, and their live tail"],
+      ...[...found.values()].slice(0, SHOWN).map((t) =>
+        [link("topic", t.topic), `${isFilter(t.topic) ? "one topic with this literal name, " : ""}${doubt && "at least "}${plural(t.subscribers, "subscriber")}`]),
+      !isFilter(q) && items.length > SHOWN && [link("topics", "", `${q}…`, { prefix: q }), "all topics that start like this"],
+      !isFilter(q) && !found.has(q) && [link("topic", q), `${doubtOf(q) ? "one topic with this literal name, " : ""}${unlisted}; open it anyway`],
+    ]),
+  ];
+}
+
+function groupResults(groups) {
+  const doubt = doubtAbout({ stored: true });
+  return (groups.length > 0 || doubt) && section({ id: "groups", title: "Consumer groups" }, groups.length === 0 ? unknown("consumer groups match", doubt)
+    : [incompleteNote(doubt), results(groups.slice(0, SHOWN).map((g) => [link("group", g.group), `lag ${count(g.lag)}`]))]);
 }
 
 export function searchPage({ parameters }) {
   const q = (parameters.q ?? "").trim();
-  if (!q) return [heading({ title: "Search" }), h("p.faint", "Type the start of a topic, or a part of the name of a client, user or consumer group.")];
+  if (!q) return [heading({ title: "Search" }), h("p.faint", "Type the start of a topic, a wildcard filter, or a part of the name of a client, user or consumer group.")];
   const has = (name) => name.toLowerCase().includes(q.toLowerCase());
   const once = { periodMs: Infinity };
-  const topics = poll(["find topics", q], (signal) => list("ListTopics", { glob: globOf(q), cluster: true, limit: SHOWN + 1 }, { signal }), once);
+  const topics = poll(["find topics", q], (signal) => list("ListTopics", { ...matchOf(q), cluster: true, limit: SHOWN + 1 }, { signal }), once);
   const { groups = [], busiest_topics = [] } = pollStatus().data ?? {};
-  const matchingGroups = groups.filter(({ group }) => has(group)).slice(0, SHOWN);
   return [
     heading({ title: "Search" }),
-    section({ id: "topics", title: "Topics" }, loaded(topics, ({ items, missing }) => {
-      const found = new Map([...items, ...busiest_topics.filter(({ topic }) => has(topic))].map((topic) => [topic.topic, topic]));
-      return [missingNodes(missing, "topics"), results([
-        ...[...found.values()].slice(0, SHOWN).map((t) => [link("topic", t.topic), plural(t.subscribers, "subscriber")]),
-        items.length > SHOWN && [link("topics", "", `${q}…`, { prefix: q }), "all topics that start like this"],
-        !found.has(q) && [link("topic", q), "not in use; open it anyway"],
-      ])];
-    })),
-    matchingGroups.length > 0 && section({ id: "groups", title: "Consumer groups" }, results(matchingGroups.map((g) => [link("group", g.group), `lag ${count(g.lag)}`]))),
+    section({ id: "topics", title: "Topics" }, loaded(topics, (found) => topicResults(q, busiest_topics.filter(({ topic }) => has(topic)), found))),
+    groupResults(groups.filter(({ group }) => has(group))),
     section({ id: "clients", title: "Clients and users" }, loaded(poll(["find clients", q], (signal) => findSessions(q, signal), once), (found) => clientResults(q, has, found))),
   ];
 }

@@ -3,126 +3,166 @@
 import { call, pollList } from "./api.js";
 import { ask } from "./dialog.js";
 import { h } from "./dom.js";
-import { bytes, count, duration, plural, sentence, visible } from "./format.js";
-import { button, empty, field, growingLimit, hasFullAccess, hasUsers, heading, loaded, missingNodes, table, textInput } from "./parts.js";
+import { count, plural, sentence, visible } from "./format.js";
+import { listing } from "./incomplete.js";
+import { button, field, growingLimit, hasFullAccess, hasUsers, heading, loaded, table, textInput } from "./parts.js";
+import { countText, durationText, parseCount, parseDuration, parseSize, sizeText } from "./quantity.js";
 import { filterLink } from "./routes.js";
 import { topicTabs } from "./topics.js";
+import { doubtOf, isFilter } from "./wildcards.js";
 
 const REPLAY = { none: "none (live)", memory: "in memory", disk: "on disk" };
-// [field of TopicSettings, label, the field's units in one of the input]
+const KINDS = { wildcard: "wildcard filter", glob: "Redis pattern", literal: "one topic" };
+// `name` is the field of TopicSettings, and `most` its limit in common/topic/topic_settings.h.
 const LIMITS = [
-  ["retain_age_ms", "Retain for (hours)", 3_600_000],
-  ["retain_bytes", "Retain up to (MiB)", 1 << 20],
-  ["retain_messages", "Retain up to (messages)", 1],
-  ["keys", "Maximum keys", 1],
+  { name: "retain_age_ms", label: "Retain for", example: "7d", parse: parseDuration, write: durationText, most: 3650 * 86_400_000, none: "no age limit" },
+  { name: "retain_bytes", label: "Retain up to (size)", example: "10GiB", parse: parseSize, write: sizeText, most: 2 ** 50, none: "no size limit" },
+  { name: "retain_messages", label: "Retain up to (messages)", example: "1000000", parse: parseCount, write: countText, most: 1e15, none: "no message limit" },
+  { name: "keys", label: "Maximum keys", example: "1000", parse: parseCount, write: countText, most: 1e8, none: "no key-value store" },
 ];
 
 /** Of TopicSettings, whose absent fields are null. */
 export function retentionText({ retain_age_ms, retain_bytes, retain_messages }) {
   return [
-    retain_age_ms > 0 && `for ${duration(retain_age_ms)}`,
-    retain_bytes > 0 && `up to ${bytes(retain_bytes)}`,
+    retain_age_ms > 0 && `for ${durationText(retain_age_ms)}`,
+    retain_bytes > 0 && `up to ${sizeText(retain_bytes)}`,
     retain_messages > 0 && `up to ${plural(retain_messages, "message")}`,
   ].filter(Boolean).join(", ");
 }
 
 export const replayText = ({ replay }) => REPLAY[replay];
 
-// `target`: the fields of a SetTopicRequest that name the topics.
-async function setTopic(target, change, name) {
+/** The fields that TopicSettings has. Of the limits that are 0, it names those in `changes`. */
+export function settingsText(settings, changes = settings) {
+  const { replay, durability, replicas, keys } = settings;
+  return [
+    replay && `replay ${replayText(settings)}`,
+    changes.durability && durability,
+    changes.replicas && plural(replicas, "replica"),
+    retentionText(settings) && `retained ${retentionText(settings)}`,
+    keys > 0 && `up to ${count(keys)} keys`,
+    ...LIMITS.map(({ name, none }) => settings[name] === 0 && changes[name] === 0 && none),
+  ].filter(Boolean).join(", ");
+}
+
+const nameOf = ({ filter, kind }) => h("span", kind === "literal" ? "the topic " : "the topics that match ", h("bdi.name", visible(filter)));
+
+// `rule`: { filter, kind }. Without `settings`, it removes the rule.
+async function setTopic(rule, settings) {
+  const { filter, kind } = rule;
+  const request = { ...(kind === "glob" ? { glob: filter } : { topic: filter, wildcard: kind === "wildcard" }), settings, reset: !settings, protect_messages: true };
   const send = async (delete_messages) => {
-    const { unconfirmed } = await call("SetTopic", { ...target, ...change, protect_messages: true, delete_messages });
-    return `Changed the settings of ${visible(name)}${unconfirmed ? ", but a majority of the storage nodes has not confirmed it" : ""}.`;
+    const saved = await call("SetTopic", { ...request, delete_messages });
+    return [
+      settings ? `Saved for ${visible(filter)}: ${settingsText(saved, settings)}.` : `Removed the rule for ${visible(filter)}.`,
+      saved.unconfirmed && "A majority of the storage nodes has not confirmed the change.",
+      settings && kind === "wildcard" && doubtOf(filter)?.text,
+    ].filter(Boolean).join(" ");
   };
   try {
     return await send(false);
   } catch (error) {
     if (error.code !== "ABORTED") throw error;
-    ask({ title: "This change deletes messages", body: h("p", sentence(error.message.replace(/; set delete_messages.*/, ""))), action: "Delete messages", destroys: true, run: () => send(true) });
+    ask({
+      title: "This change deletes messages",
+      body: [
+        h("p", settings ? ["New settings for ", nameOf(rule), `: ${settingsText(settings)}.`] : ["Removing the rule for ", nameOf(rule), "."]),
+        h("p", sentence(error.message.replace(/; set delete_messages.*/, "")), " Only a backup can bring them back."),
+      ],
+      action: "Delete messages",
+      destroys: true,
+      run: () => send(true),
+    });
     return null;
   }
 }
 
-const inputOf = (settings, [name, , unit]) => (settings[name] === null || settings[name] === undefined ? "" : String(+(settings[name] / unit).toPrecision(6)));
+const inputOf = (settings, { name, write }) => (settings[name] === null || settings[name] === undefined ? "" : write(settings[name]));
 
 const settingFields = (settings) => [
   field("Replay", h("select", { name: "replay", value: settings.replay ?? "" },
     !settings.replay && h("option", { value: "" }, "unchanged"), Object.entries(REPLAY).map(([value, text]) => h("option", { value }, text)))),
-  h("div.pair", LIMITS.map((limit) =>
-    field(limit[1], h("input", { name: limit[0], type: "number", min: 0, max: 2 ** 31, step: limit[2] === 1 ? 1 : "any", value: inputOf(settings, limit) })))),
-  h("p.faint", "A retention limit of 0 means no limit. A topic with keys is a key-value store."),
+  h("div.pair", LIMITS.map((limit) => field(limit.label, textInput(limit.name, { value: inputOf(settings, limit), placeholder: `such as ${limit.example}` })))),
+  h("p.faint", "Units are those of the configuration file: 90m, 12h, 7d; 500MiB, 10GiB. Write none for no retention limit, or for no keys. A topic with keys is a key-value store."),
 ];
 
 // Only what the user has changed, so that the rest keeps its source.
 function changesOf(settings, values) {
   const changes = values.replay && values.replay !== settings.replay ? { replay: values.replay } : {};
   for (const limit of LIMITS) {
-    const [name, , unit] = limit;
-    // An emptied field is 0.
-    if (values[name] !== inputOf(settings, limit)) changes[name] = Math.ceil(values[name] * unit);
+    const text = values[limit.name].trim();
+    if (text === inputOf(settings, limit)) continue;
+    if (text === "") throw new Error(`${limit.label} is empty; write a value such as ${limit.example}, or none`);
+    try {
+      changes[limit.name] = limit.parse(text, limit.most);
+    } catch (error) {
+      throw new Error(`${limit.label}: ${error.message}`, { cause: error });
+    }
   }
   if (Object.keys(changes).length === 0) throw new Error("no setting is changed");
   return changes;
 }
 
-export const editSettings = ({ topic, settings }) => ask({
-  title: "Topic settings",
-  body: [h("p", h("bdi.name", visible(topic))), settingFields(settings)],
+const edit = (title, rule, settings) => ask({
+  title,
+  body: [h("p", "For ", nameOf(rule)), settingFields(settings)],
   action: "Save",
-  run: (values) => setTopic({ topic }, { settings: changesOf(settings, values) }, topic),
+  run: (values) => setTopic(rule, changesOf(settings, values)),
 });
 
-const targetOf = (filter, kind) => (kind === "glob" ? { glob: filter } : { topic: filter, wildcard: kind === "wildcard" });
+export const editSettings = ({ topic, settings }) => edit("Topic settings", { filter: topic, kind: "literal" }, { ...settings, keys: settings.keys ?? 0 });
+
+function ruleWarning({ filter, kind }) {
+  if (kind === "literal" && isFilter(filter)) return `This rule is for the one topic that is literally named ${visible(filter)}. For all topics that match, choose the kind "wildcard filter".`;
+  const doubt = kind !== "glob" && doubtOf(filter);
+  return doubt && `${doubt.text}${doubt.glob ? ' For all topics that match, choose the kind "Redis pattern".' : ""}`;
+}
 
 const addRule = () => ask({
   title: "Add a rule",
   body: [
     h("div.pair",
       field("Match", textInput("filter", { required: true, placeholder: "orders.>" })),
-      field("Kind", h("select", { name: "kind" }, h("option", { value: "wildcard" }, "wildcard filter"),
-        h("option", { value: "glob" }, "Redis pattern"), h("option", { value: "literal" }, "one topic")))),
+      field("Kind", h("select", { name: "kind" }, Object.entries(KINDS).map(([value, text]) => h("option", { value }, text))))),
     settingFields({}),
   ],
   action: "Add rule",
-  run: (values) => setTopic(targetOf(values.filter, values.kind), { settings: changesOf({}, values) }, values.filter),
+  warning: ruleWarning,
+  run: (values) => setTopic(values, changesOf({}, values)),
 });
 
-const removeRule = ({ filter, kind }) => ask({
+const removeRule = (rule) => ask({
   title: "Remove this rule?",
-  body: h("p", "The topics that ", h("bdi.name", visible(filter)), " matches get their settings from the other rules. If that would delete messages, you are asked again."),
+  body: [
+    h("p", "These settings no longer apply to ", nameOf(rule), ":"),
+    h("p.quote", settingsText(rule.settings)),
+    h("p", "The other rules apply instead. If that would delete messages, you are asked again."),
+  ],
   action: "Remove rule",
   destroys: true,
-  run: () => setTopic(targetOf(filter, kind), { reset: true }, filter),
+  run: () => setTopic(rule),
 });
 
-function ruleText({ settings }) {
-  const { replay, durability, replicas, keys, retain_age_ms, retain_bytes, retain_messages } = settings;
-  const retains = [retain_age_ms, retain_bytes, retain_messages].some((limit) => limit !== null);
-  return [
-    replay && `replay ${replayText(settings)}`,
-    durability,
-    replicas && plural(replicas, "replica"),
-    retains && `retained ${retentionText(settings) || "without limit"}`,
-    keys > 0 && `up to ${count(keys)} keys`,
-  ].filter(Boolean).join(", ");
-}
+const ruleButtons = (rule) => rule.source !== "configuration" && !rule.filter.startsWith("belfry.group.") &&
+  [button("Change…", () => edit("Change the rule", rule, rule.settings), "plain"), button("Remove…", () => removeRule(rule), "plain")];
 
 export function rulesPage() {
   const { limit, more } = growingLimit("rules", 200);
   const columns = [
     { label: "Match", kind: "name", show: ({ filter, kind }) => filterLink(filter, kind) },
-    { label: "Kind", kind: "text", show: ({ kind }) => ({ literal: "one topic", wildcard: "wildcard filter", glob: "Redis pattern" })[kind] },
+    { label: "Kind", kind: "text", show: ({ kind }) => KINDS[kind] },
     { label: "From", kind: "text", show: ({ source }) => (source === "configuration" ? "configuration" : "run time") },
-    { label: "Settings", kind: "text long", show: ruleText },
-    hasFullAccess() && { label: "", kind: "buttons", show: (rule) => rule.source !== "configuration" && !rule.filter.startsWith("belfry.group.") && button("Remove…", () => removeRule(rule), "plain") },
+    { label: "Settings", kind: "text long", show: ({ settings }) => settingsText(settings) },
+    hasFullAccess() && { label: "", kind: "buttons", show: ruleButtons },
   ];
+  const nothing = hasUsers() ? "There are no rules that you may see." : "There are no rules, so all topics are live.";
   return [
     heading({ title: "Topics", actions: hasFullAccess() && button("Add a rule…", addRule) }),
     topicTabs("rules"),
     h("p.faint", "A topic takes each setting from the first rule that matches it and sets it."),
     loaded(pollList("ListTopicRules", {}, { limit }, { periodMs: 5000 }), (rules) => [
-      missingNodes(rules.missing, "latest changes"),
-      rules.items.length === 0 ? empty(hasUsers() ? "There are no rules that you may see." : "There are no rules, so all topics are live.") : table(columns, rules.items),
+      listing({ rows: rules.items, missing: rules.missing, stored: true, whether: "there are rules", nothing },
+        (rows) => table(columns, rows, ({ source, kind, filter }) => `${source} ${kind} ${filter}`)),
       rules.more && more,
     ]),
   ];

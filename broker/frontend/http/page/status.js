@@ -2,9 +2,10 @@
 // The console's entry: the frame around every page, and the page of each address. The frame and the overview come from
 // ./status.json, so they also work while the broker's reactors hang.
 import { pollAccess, pollStatus } from "./api.js";
-import { clientPage, clientsPage, sessionPage } from "./clients.js";
+import { clientPage, clientsPage, publishersPage, sessionPage } from "./clients.js";
 import { clusterPage, nodePage } from "./cluster.js";
 import { h, render } from "./dom.js";
+import { filterPage } from "./filter.js";
 import { TIME_ZONE, age, clock, visible } from "./format.js";
 import { groupPage, groupsPage } from "./groups.js";
 import { banner } from "./notices.js";
@@ -13,15 +14,19 @@ import { button, code, empty, heading, loginLink } from "./parts.js";
 import { addressOf, currentRoute } from "./routes.js";
 import { fillSearchBox, searchBox, searchPage } from "./search.js";
 import { rulesPage } from "./settings.js";
+import { drawSteadily } from "./steady.js";
 import { topicPage } from "./topic.js";
 import { topicsPage } from "./topics.js";
 import { start } from "./watch.js";
+import { isFilter } from "./wildcards.js";
+
+const topicOrFilterPage = (route) => (isFilter(route.name) && !route.parameters.literal ? filterPage : topicPage)(route);
 
 // Each entry of the menu leads to the first of its pages. `icon` is a path of 24 by 24.
 const MENU = [
   { text: "Overview", icon: "M3 12h4l3-8 4 16 3-8h4", pages: { "": overviewPage } },
-  { text: "Topics", icon: "M5 9h15M4 15h15M10 4 8 20M16 4l-2 16", pages: { topics: topicsPage, prefixes: topicsPage, rules: rulesPage, topic: topicPage } },
-  { text: "Clients", icon: "M4 5h16v11H4zM9 20h6M12 16v4", pages: { clients: clientsPage, client: clientPage, user: clientPage, session: sessionPage } },
+  { text: "Topics", icon: "M5 9h15M4 15h15M10 4 8 20M16 4l-2 16", pages: { topics: topicsPage, prefixes: topicsPage, rules: rulesPage, topic: topicOrFilterPage } },
+  { text: "Clients", icon: "M4 5h16v11H4zM9 20h6M12 16v4", pages: { clients: clientsPage, publishers: publishersPage, client: clientPage, user: clientPage, session: sessionPage } },
   { text: "Groups", icon: "M3 12h6M9 12l6-7h6M9 12h12M9 12l6 7h6", pages: { groups: groupsPage, group: groupPage } },
   { text: "Cluster", icon: "M10 3h4v4h-4zM3 16h4v4H3zM17 16h4v4h-4zM11 7l-5 9M13 7l5 9M7 18h10", pages: { cluster: clusterPage, node: nodePage } },
 ];
@@ -69,7 +74,7 @@ function frame(route) {
     h("header",
       searchBox(),
       h("p.here", h("bdi.name", { id: "node" }, visible(status.data?.node.node_id ?? "")), h("span.state", { id: "state", class: tone, role: "status" }, state))),
-    h("main", banner(status), h("div", { key: `${route.page}/${route.name}` }, (PAGES.get(route.page) ?? unknownPage)(route))),
+    h("main", banner(status), h("div.page", { key: `${route.page}/${route.name}` }, (PAGES.get(route.page) ?? unknownPage)(route))),
     h("footer",
       h("p", { id: "access" }, access && accessText(access)),
       h("p", { id: "about" }, status.data && aboutNode(status.data)),
@@ -87,7 +92,7 @@ start(() => {
   const isNewPage = shownPage !== null && shownPage !== page;
   shownPage = page;
   if (isNewPage && route.page !== "search") document.activeElement.blur();
-  render(document.getElementById("app"), frame(route));
+  drawSteadily(() => render(document.getElementById("app"), frame(route)));
   fillSearchBox(route);
   const nodeId = pollStatus().data?.node.node_id;
   document.title = [route.page && document.querySelector("main h1").textContent, nodeId && visible(nodeId), "Belfry"].filter(Boolean).join(" · ");

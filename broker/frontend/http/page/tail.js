@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A topic's live tail, and the box to publish.
+// The live tail of a topic or a wildcard filter, and the box to publish.
 import { call, stream } from "./api.js";
 import { problemOf } from "./dialog.js";
 import { h } from "./dom.js";
@@ -7,6 +7,7 @@ import { clock, count, plural, sentence } from "./format.js";
 import { fetchWhole, gapText, messageList, messagesOf } from "./message_list.js";
 import { badge, button, empty, field, form, note, section, textInput } from "./parts.js";
 import { encode, encodeBytes } from "./payload.js";
+import { isHeld } from "./steady.js";
 import { pause, redraw, restartWatch, watch } from "./watch.js";
 
 const ROWS_MAX = 200;
@@ -43,7 +44,7 @@ function onLine(tail, { item, skipped }) {
   for (const message of item?.batch ? messagesOf(item.batch) : []) {
     const { topic, offset, epoch } = message;
     const loadWhole = offset !== undefined && (() => fetchWhole({ topic, from: { offset }, before: { epoch, offset: offset + 1 } }));
-    add(tail, { message, loadWhole, tags: tail.skippedBefore > 0 && badge(`${count(tail.skippedBefore)} skipped before`) });
+    add(tail, { message, loadWhole, showsTopic: tail.showsTopic, tags: tail.skippedBefore > 0 && badge(`${count(tail.skippedBefore)} skipped before`) });
     tail.skippedBefore = 0;
     ++tail.shown;
   }
@@ -60,8 +61,8 @@ async function withConnection(run) {
   throw new Error(`this browser already shows ${TAILS_PER_BROWSER} live tails of this node; close or hide one`);
 }
 
-async function follow(topic, tail, signal) {
-  const request = { filters: [{ text: topic }], heartbeat_ms: HEARTBEAT_MS };
+async function follow(filter, tail, signal) {
+  const request = { filters: [filter], heartbeat_ms: HEARTBEAT_MS };
   while (!signal.aborted && !tail.final) {
     const error = await withConnection(() => stream("Subscribe", request, { payload_bytes: PAYLOAD_BYTES, signal }, (line) => onLine(tail, line)))
       .then(() => new Error("the subscription has ended"), (failure) => failure);
@@ -74,30 +75,33 @@ async function follow(topic, tail, signal) {
   }
 }
 
-export function tailView(topic) {
-  const tail = watch(["tail", topic], { rows: [], added: 0, shown: 0, skipped: 0, skippedBefore: 0, skippedAt: 0 }, (state, signal) => follow(topic, state, signal));
+/** `filter`: a Filter of broker.proto. The subscription is an observer's, so it counts as no subscriber. */
+export function tailView(filter) {
+  const initial = { rows: [], added: 0, shown: 0, skipped: 0, skippedBefore: 0, skippedAt: 0, showsTopic: filter.kind === "FILTER_KIND_WILDCARD" };
+  const tail = watch(["tail", filter], initial, (state, signal) => follow(filter, state, signal));
   const change = (values) => {
     Object.assign(tail, values);
     redraw();
   };
-  // The rows stop moving, and the subscription continues.
-  const freeze = () => change({ frozen: tail.frozen ?? { rows: [...tail.rows], received: tail.shown + tail.skipped } });
   const newest = tail.skippedBefore > 0 ? [{ id: "newest", text: `${plural(tail.skippedBefore, "newer message")} skipped.` }] : [];
-  const rows = tail.frozen?.rows ?? [...newest, ...tail.rows];
   const received = tail.shown + tail.skipped;
-  const state = tail.frozen ? badge(`paused, ${count(received - tail.frozen.received)} new`, "warn")
+  // While the tail is paused or the user points at it, the rows stop moving, and the subscription continues.
+  if (!tail.isPaused && !isHeld("tail")) tail.onScreen = { rows: [...newest, ...tail.rows], received };
+  const { rows = [], received: receivedThen = received } = tail.onScreen ?? {};
+  const freeze = () => change({ isPaused: true });
+  const state = tail.isPaused || received > receivedThen ? badge(`${tail.isPaused ? "paused" : "held while you point"}, ${count(received - receivedThen)} new`, "warn")
     : tail.live ? badge("live", "good") : badge(tail.error ? "stopped" : "subscribing", tail.error && "bad");
   return section({
     id: "tail",
     title: ["Live tail ", state],
     remark: plural(received, "message") + (tail.skipped > 0 ? `, ${count(tail.skipped)} of them skipped` : ""),
     actions: [
-      tail.frozen ? button("Resume", () => change({ frozen: null })) : button("Pause", freeze),
-      button("Clear", () => change({ rows: [], frozen: null, shown: 0, skipped: 0, skippedBefore: 0 })),
+      tail.isPaused ? button("Resume", () => change({ isPaused: false })) : button("Pause", freeze),
+      button("Clear", () => change({ rows: [], isPaused: false, onScreen: null, shown: 0, skipped: 0, skippedBefore: 0 })),
     ],
   },
-  tail.error && note([sentence(tail.refusal ?? tail.error.message), " ", tail.final ? button("Try again", () => restartWatch(["tail", topic]), "plain") : "Retrying."], "bad"),
-  Date.now() - tail.skippedAt < SAMPLING_MS && note("Sampling: this topic is too fast to show every message. Only this view skips them.", "warn"),
+  tail.error && note([sentence(tail.refusal ?? tail.error.message), " ", tail.final ? button("Try again", () => restartWatch(["tail", filter]), "plain") : "Retrying."], "bad"),
+  Date.now() - tail.skippedAt < SAMPLING_MS && note("Sampling: messages arrive too fast to show them all. Only this view skips them.", "warn"),
   rows.length > 0 ? messageList("tail", rows, freeze) : tail.live && empty("Waiting for messages. Those published from now on appear here, newest first."));
 }
 
@@ -125,7 +129,7 @@ function publishOf({ topic, settings }, { payload, format, key, headers }) {
 export async function publish(message) {
   const { outcomes: [{ outcome, error, position, subscribers }] } = await call("Publish", { messages: [message] });
   if (outcome !== "OUTCOME_OK") throw new Error(`${outcome === "OUTCOME_FAILED" ? "Not published" : "The message may have been published"}: ${error.text}`);
-  return `${position ? `Stored at offset ${count(position.offset)}` : "Published"}, for ${plural(subscribers, "subscriber")} (live tails count).`;
+  return `${position ? `Stored at offset ${count(position.offset)}` : "Published"}, for ${plural(subscribers, "subscriber")}.`;
 }
 
 // What the box holds, by field, so that it is still there after a look at another page.

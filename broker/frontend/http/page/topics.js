@@ -2,16 +2,28 @@
 // The list of topics, as belfry topics prints it.
 import { list, pollStatus } from "./api.js";
 import { h } from "./dom.js";
-import { age, bytes, count, perSecond, plural, visible } from "./format.js";
-import { code, empty, field, filterForm, growingLimit, hasUsers, heading, loaded, missingNodes, note, table, tabs, textInput } from "./parts.js";
-import { addressOf, addressWith, link } from "./routes.js";
+import { age, count, perSecond, plural, sum, visible } from "./format.js";
+import { doubtAbout, listing } from "./incomplete.js";
+import { badge, choice, code, field, filterForm, growingLimit, hasUsers, heading, loaded, note, table, tabs, textInput } from "./parts.js";
+import { addressOf, addressWith, filterLink, link } from "./routes.js";
+import { messageCount, sizeOf } from "./size.js";
 import { poll, redraw } from "./watch.js";
+import { doubtOf, isFilter } from "./wildcards.js";
 
 const PAGE = 50;
 const SORTS = { name: "name", rate: "highest rate", subscribers: "most subscribers", size: "largest", idle: "longest idle" };
 
-/** A Redis pattern for the topics that begin with what a user has typed, where * is any text and "a.>" means "a.". */
-export const globOf = (prefix) => `${prefix.replace(/(^|\.)>$/, "$1").replace(/[?[\]\\]/g, "\\$&").replace(/\*+$/, "")}*`;
+/** The fields of a ListTopicsRequest for what a user has typed: a wildcard filter, or else a prefix in which * is any text. */
+export const matchOf = (typed) => (isFilter(typed) && !typed.endsWith(".") ? { filter: typed } : { glob: `${typed.replace(/[?[\]\\]/g, "\\$&").replace(/\*+$/, "")}*` });
+
+/** A warning if the name looks like a wildcard of MQTT or Redis. */
+export function doubtNote(name) {
+  const { text, filter, glob } = doubtOf(name) ?? {};
+  const meant = filter ? filterLink(filter, "wildcard") : glob && link("topics", "", `the topics that match ${glob}`, { glob });
+  return text && note([text, meant && [" Did you mean ", meant, "?"]], "warn");
+}
+
+export const unservedBadge = ({ unserved }) => unserved && [" ", badge("unserved log", "warn")];
 
 export function lastPublish({ last_published_unix_ms }) {
   const ago = (pollStatus().data?.time_unix_ms ?? Date.now()) - last_published_unix_ms;
@@ -35,13 +47,13 @@ function columnsOf(byPrefix, sort) {
   const prefixLink = ({ topic, topics }) => (!/[.:/]$/.test(topic) ? link("topic", topic)
     : link(topics > PAGE ? "prefixes" : "topics", "", topic, { prefix: topic, sort: sort === "name" ? "" : sort }));
   return [
-    { label: byPrefix ? "Prefix" : "Topic", kind: "name", sort: sorted("name"), show: byPrefix ? prefixLink : ({ topic }) => link("topic", topic) },
+    { label: byPrefix ? "Prefix" : "Topic", kind: "name", sort: sorted("name"), show: (t) => [byPrefix ? prefixLink(t) : link("topic", t.topic), unservedBadge(t)] },
     byPrefix ? { label: "Topics", show: ({ topics }) => count(topics) }
       : { label: "Replay", kind: "text", show: (t) => t.problem || kindText(t), tone: (t) => (t.problem ? "bad" : "faint") },
     { label: "Subscribers", sort: sorted("subscribers"), show: (t) => count(t.subscribers) },
     { label: "Rate", sort: sorted("rate"), show: (t) => perSecond(t.messages_in_per_s) },
-    { label: "Stored", show: ({ log }) => log && count(log.head - log.floor) },
-    { label: "Size", sort: sorted("size"), show: ({ log }) => log && bytes(log.bytes) },
+    { label: "Stored", show: ({ log, unserved }) => (log || unserved) && count(sum([log, unserved?.log].filter(Boolean), messageCount)) },
+    { label: "Size", sort: sorted("size"), show: (t) => sizeOf(t) ?? (!byPrefix && t.settings.replay !== "none" && doubtAbout({ stored: true }) && "unknown") },
     { label: "Last publish", sort: sorted("idle"), show: lastPublish, tone: () => "faint" },
   ];
 }
@@ -62,32 +74,40 @@ function pollTopics(request, order, limit) {
   return poll(["topics", request, order], ask, { version: limit });
 }
 
-export function topicsPage({ page, parameters: { prefix = "", filter, glob, sort = "name", after } }) {
-  const byPrefix = page === "prefixes";
-  const match = filter ? { filter } : glob || prefix ? { glob: glob ?? globOf(prefix) } : {};
-  const order = byPrefix ? { sort, depth: prefix.split(/[.:/]/).length } : sort === "name" ? null : { sort };
+/** `match`: the fields of a ListTopicsRequest that select topics. `depth`: of the prefixes to total by, if any. */
+export function topicList({ match, sort = "name", after, depth }) {
+  const byPrefix = depth > 0;
+  const order = byPrefix ? { sort, depth } : sort === "name" ? null : { sort };
   const { limit, more } = growingLimit(["topics", match, order], PAGE);
   const topics = pollTopics({ ...match, after, cluster: true }, order, limit);
+  const nothing = match.filter || match.glob || after
+    ? `No topic${hasUsers() ? " that you may see" : ""} matches. A topic is listed while it has a subscriber, a log, or a publish in the last ten minutes.`
+    : hasUsers() ? "There are no topics that you may see." : ["There are no topics yet. To publish a message: ", code("belfry pub town.square hello")];
+  const total = ({ scanned, missing }) => `${doubtAbout({ missing, stored: true }) && "at least "}${plural(scanned, "topic")}`;
   const view = (found) => [
-    missingNodes(found.missing, "topics"),
     found.items.some((topic) => topic.incomplete) && note("A node has more topics than limits.topics, so some live topics and rates are missing.", "warn"),
-    found.items.length > 0 ? table(columnsOf(byPrefix, sort), found.items, ({ topic }) => topic)
-      : prefix || filter || glob || after ? empty("No topic matches. A topic is listed while it has a subscriber, a log, or a publish in the last ten minutes.")
-      : hasUsers() ? empty("There are no topics that you may see.")
-      : empty("There are no topics yet. To publish a message: ", code("belfry pub town.square hello")),
-    order ? [found.more && more, h("p.faint", `${byPrefix ? "Totals" : `${count(found.items.length)}`} of ${plural(found.scanned, "topic")}.`)]
+    listing({ rows: found.items, missing: found.missing, stored: true, whether: match.filter || match.glob ? "topics match" : "there are topics", nothing },
+      (rows) => table(columnsOf(byPrefix, sort), rows, ({ topic }) => topic)),
+    order ? [found.more && more, found.items.length > 0 && h("p.faint", `${byPrefix ? "Totals" : count(found.items.length)} of ${total(found)}.`)]
       : h("p.pager",
         after && h("a.button", { href: addressWith({ after: "" }) }, "First page"),
         found.more && h("a.button", { href: addressWith({ after: found.items.at(-1).topic }) }, "Next page")),
   ];
+  return h("div", { id: "list" }, loaded(topics, view, order ? `Reading all topics that match… ${topics.scanned ? count(topics.scanned) : ""}` : undefined));
+}
+
+export function topicsPage({ page, parameters: { prefix = "", filter, glob, sort = "name", after } }) {
+  const match = filter ? { filter } : glob ? { glob } : prefix ? matchOf(prefix) : {};
   return [
     heading({ title: "Topics" }),
     topicTabs(page),
     filterForm("Show", { after: "", filter: "", glob: "" },
-      field("Prefix", textInput("prefix", { value: prefix, placeholder: "orders." })),
-      field("Order", h("select", { name: "sort", value: sort, onchange: ({ target }) => target.form.requestSubmit() },
-        Object.entries(SORTS).map(([value, text]) => h("option", { value }, text))))),
-    (filter || glob) && note(["Topics that match ", code(visible(filter || glob)), ". ", h("a", { href: addressOf(page) }, "Show all")]),
-    h("div", { id: "list" }, loaded(topics, view, order ? `Reading all topics that match… ${topics.scanned ? count(topics.scanned) : ""}` : undefined)),
+      field("Prefix or wildcard filter", textInput("prefix", { value: prefix, placeholder: "orders. or orders.*.paid" })),
+      field("Order", choice("sort", sort, SORTS))),
+    (match.filter || glob) && note(["Topics that match ", code(visible(match.filter ?? glob)), ". ",
+      match.filter && [h("a", { href: addressOf("topic", match.filter, { tab: "live" }) }, "Live tail"), " · "], h("a", { href: addressOf(page) }, "Show all")]),
+    // In a prefix, * does match any text.
+    !doubtOf(filter ?? prefix)?.glob && doubtNote(filter ?? prefix),
+    topicList({ match, sort, after, depth: page === "prefixes" && prefix.split(/[.:/]/).length }),
   ];
 }
