@@ -6,7 +6,7 @@ belfry_library(belfry_cli_core
           disk_report.cc display_width.cc event_format.cc file_copy.cc
           group_report.cc inspection_commands.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc progress.cc
           pub_summary.cc rights_report.cc session_report.cc start_text.cc style.cc table.cc text.cc text_lines.cc top_view.cc
-          prefix_report.cc topic_report.cc value_format.cc
+          prefix_report.cc publisher_report.cc topic_report.cc value_format.cc
   DEPS belfry_common belfry_load belfry_proto belfry_topic belfry_topic_order belfry_version_line fmt::fmt CLI11::CLI11)
 # The client library's plain structs; nothing of it is linked here.
 target_include_directories(belfry_cli_core PUBLIC "${PROJECT_SOURCE_DIR}/client-lib/include")
@@ -18,7 +18,7 @@ target_include_directories(belfry_idle_executor PUBLIC "${PROJECT_SOURCE_DIR}/cl
 belfry_executable(belfry_cli
   SOURCES admin.cc backup.cc backup_broker.cc backup_copy.cc belfryd_process.cc bench_door.cc bench_run.cc broker_cpu.cc channel.cc client_setup.cc cluster.cc complete.cc context.cc
           disk.cc fetch.cc get.cc groups.cc interrupt.cc lasting_client.cc list_printer.cc
-          live_terminal.cc main.cc members.cc password.cc patient_output.cc printer.cc pub.cc put.cc question.cc recover.cc replay_bench.cc request.cc restore.cc restored_keys.cc restored_topics.cc rights.cc sessions.cc standard_input.cc
+          live_terminal.cc main.cc members.cc password.cc patient_output.cc printer.cc pub.cc publishers.cc put.cc question.cc recover.cc replay_bench.cc request.cc restore.cc restored_keys.cc restored_topics.cc rights.cc sessions.cc standard_input.cc
           status.cc sub.cc subscriptions.cc top.cc top_feed.cc topic_delete.cc topic_settings.cc topics.cc wait.cc
   DEPS belfry_cli_core belfry_idle_executor belfry_load_client belfry::client belfry_rpc belfry_crypt)
 set_target_properties(belfry_cli PROPERTIES OUTPUT_NAME belfry)

@@ -349,6 +349,19 @@ StatusOr<v1::DeleteTopicResponse> Admin::DeleteTopic(const std::string& topic, D
   return ChangeOnce<v1::DeleteTopicResponse>(*servers_, "DeleteTopic", request, patience);
 }
 
+StatusOr<v1::PendingMessages> Admin::ListPendingMessages(
+    const v1::ListPendingMessagesRequest& request, Duration patience) {
+  return AskOnce<v1::PendingMessages>(*servers_, "ListPendingMessages", request, patience);
+}
+
+StatusOr<v1::ListPublishersResponse> Admin::ListPublishers(const PublishersCommand& command,
+                                                           Duration patience) {
+  v1::ListPublishersRequest request;
+  request.set_topic(command.topic);
+  request.set_client(command.client);
+  return AskOnce<v1::ListPublishersResponse>(*servers_, "ListPublishers", request, patience);
+}
+
 StatusOr<v1::WhoAmIResponse> Admin::WhoAmI(Duration patience) {
   return AskOnce<v1::WhoAmIResponse>(*servers_, "WhoAmI", v1::WhoAmIRequest(), patience);
 }

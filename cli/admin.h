@@ -50,6 +50,10 @@ class Admin {
   StatusOr<v1::DeleteTopicResponse> DeleteTopic(const std::string& topic, Duration patience);
   StatusOr<v1::GroupStatus> GetGroup(const std::string& group, Duration patience);
   StatusOr<v1::GroupStatus> ChangeGroup(const v1::ChangeGroupRequest& request, Duration patience);
+  StatusOr<v1::PendingMessages> ListPendingMessages(const v1::ListPendingMessagesRequest& request,
+                                                    Duration patience);
+  StatusOr<v1::ListPublishersResponse> ListPublishers(const PublishersCommand& command,
+                                                      Duration patience);
   StatusOr<v1::WhoAmIResponse> WhoAmI(Duration patience);
   StatusOr<v1::CheckRightResponse> CheckRight(const CanCommand& command, Duration patience);
   StatusOr<v1::SessionStatus> GetSession(const std::string& session_id, Duration patience);

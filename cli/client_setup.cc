@@ -47,7 +47,8 @@ std::string LastReason::Explain(const GlobalOptions& global) const {
 
 bool LastReason::Hopeless() const {
   const MutexLock lock(mutex_);
-  return !connected_ && reason_.code == Error::kUnauthenticated;
+  return !connected_ &&
+         (reason_.code == Error::kUnauthenticated || reason_.code == Error::kUnsupported);
 }
 
 std::string LastReason::OfPublish(const GlobalOptions& global, PublishOutcome& outcome,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -55,6 +56,18 @@ StatusOr<Cluster> AskCluster(const GlobalOptions& global) {
   if (!answer.ok()) return MakeStatus(answer.status().code(), AdminProblem(answer.status()));
   cluster.answer = *std::move(answer);
   return cluster;
+}
+
+MissingLinks AskMissingLinks(const GlobalOptions& global, const Cluster& cluster) {
+  if (cluster.answer.nodes_size() < 3) return {};
+  GlobalOptions there = global;
+  there.servers = {cluster.server};
+  const auto admin = Admin::Create(there);
+  const auto overview =
+      admin.ok() ? (*admin)->GetClusterOverview(global.timeout) : admin.status();
+  if (overview.ok()) return LinksBetweenOthers(cluster.answer, *overview);
+  Remark("# cannot check the links between the other nodes: " + AdminProblem(overview.status()));
+  return {};
 }
 
 StatusOr<v1::ClusterNode> Find(const Cluster& cluster, const std::string& node_id) {
@@ -364,9 +377,14 @@ int RunCluster(const GlobalOptions& global) {
   if (!cluster.ok()) return Fail(MessageOf(cluster.status()));
   const bool with_labels = HasLabels(cluster->answer);
   ListPrinter list(global, ClusterColumns(with_labels));
-  for (const v1::ClusterNode& node : cluster->answer.nodes()) {
+  MissingLinks cuts = AskMissingLinks(global, *cluster);
+  for (v1::ClusterNode node : cluster->answer.nodes()) {
+    const std::vector<std::string>& unlinked = cuts[node.node_id()];
+    if (!unlinked.empty() && node.problem().empty()) {
+      node.set_problem(fmt::format("no link with {}", fmt::join(unlinked, ", ")));
+    }
     if (global.json) {
-      list.Json(ClusterNodeJson(node));
+      list.Json(ClusterNodeJson(node, unlinked));
     } else {
       list.Row([&](Table& table) { AddTo(table, node, with_labels); });
     }

@@ -162,10 +162,32 @@ void AddTo(Table& table, const v1::ClusterNode& node, bool with_labels) {
                                   OrDash(node.peer_address()),
                                   OrDash(node.problem())};
   if (with_labels) row.insert(row.begin() + 1, {OrDash(node.region()), OrDash(node.zone())});
-  table.Add(std::move(row), !IsFine(node));
+  table.Add(std::move(row), !IsFine(node) || (node.has_sending() && !node.problem().empty()));
 }
 
-std::string ClusterNodeJson(const v1::ClusterNode& node) { return JsonOf(node).Line(); }
+std::string ClusterNodeJson(const v1::ClusterNode& node, const std::vector<std::string>& unlinked) {
+  return JsonOf(node).Raw("unlinked_nodes", JsonArray(unlinked, JsonString)).Line();
+}
+
+MissingLinks LinksBetweenOthers(const v1::ListNodesResponse& cluster,
+                                const v1::Overview& overview) {
+  std::set<std::string> up;
+  for (const v1::ClusterNode& node : cluster.nodes()) {
+    if (node.state() == "up" || node.state() == "drained") up.insert(node.node_id());
+  }
+  // One end may notice a cut before the other, or be too old to report it.
+  std::set<std::pair<std::string, std::string>> cuts;
+  for (const v1::NodeStatus& node : overview.statuses()) {
+    for (const std::string& other : node.unlinked_nodes()) {
+      if (!up.contains(node.node_id()) || !up.contains(other)) continue;
+      cuts.emplace(node.node_id(), other);
+      cuts.emplace(other, node.node_id());
+    }
+  }
+  MissingLinks missing;
+  for (const auto& [node_id, other] : cuts) missing[node_id].push_back(other);
+  return missing;
+}
 
 std::string NodeShowText(const v1::ClusterNode& node, const std::string& own,
                          const std::string& seen_from, const Style& style) {

@@ -5,6 +5,7 @@
 // Threads: pure functions.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,13 @@ std::string CopiesJson(const v1::NodeCopies& copies);
 bool HasLabels(const v1::ListNodesResponse& cluster);
 std::vector<Table::Column> ClusterColumns(bool with_labels = false);
 void AddTo(Table& table, const v1::ClusterNode& node, bool with_labels = false);
-std::string ClusterNodeJson(const v1::ClusterNode& node);
+// `unlinked`: see LinksBetweenOthers.
+std::string ClusterNodeJson(const v1::ClusterNode& node,
+                            const std::vector<std::string>& unlinked = {});
+
+// For each other node that is up, the nodes that are up too, and that it has no link with.
+using MissingLinks = std::map<std::string, std::vector<std::string>>;
+MissingLinks LinksBetweenOthers(const v1::ListNodesResponse& cluster, const v1::Overview& overview);
 
 // What is still to move from or to the node.
 std::vector<Table::Column> BalanceColumns();

@@ -231,7 +231,9 @@ void AddSub(CLI::App& app, Parsed& parsed) {
       "slow consumer policy: drop-oldest (default), drop-newest, conflate or disconnect");
   CLI::Option* group = options.Add("--group", "NAME", sub.group, ParseGroupName,
                                    "consume as a worker in this consumer group");
-  group->excludes("--key", "--literal", "--glob", "--overflow");
+  options.AddFlag("--observe", sub.observe,
+                  "count as no subscriber, so that requests do not wait for this command");
+  group->excludes("--key", "--literal", "--glob", "--overflow", "--observe");
   AddExpiry(options, sub.group_settings)->needs(group);
 }
 
@@ -411,10 +413,46 @@ void AddGroupSettings(const CommandOptions& options, GroupSettings& settings) {
 }
 
 // An offset in the dead-letter topic, or the id of a message there.
-StatusOr<Position> ParseLetterId(const std::string& text) {
+// An offset alone has the epoch 0.
+std::optional<Position> IdOrOffset(const std::string& text) {
   std::optional<Position> id = ParseMessageId<Position>(text);
   if (!id && (id = ParseMessageId<Position>("1-" + text))) id->epoch = 0;
-  if (id) return *id;
+  return id;
+}
+
+StatusOr<Position> ParsePendingId(const std::string& text) {
+  if (const std::optional<Position> id = IdOrOffset(text)) return *id;
+  return InvalidArgument(fmt::format("'{}' is not an offset; copy one from belfry group pending",
+                                     TerminalText(text)));
+}
+
+void AddPendingChange(const CommandOptions& options, bool gives_up) {
+  auto& change = options.Fill<PendingChangeCommand>();
+  change.gives_up = gives_up;
+  options.Add("NAME", "TEXT", change.group, ParseGroupName, "consumer group name")->required();
+  options.AddTopic(change.topic, "topic of the message", OneTopic("name the topic of the message"));
+  options.Add("OFFSET", "TEXT", change.id, ParsePendingId, "offset or id of the message")
+      ->required();
+}
+
+void AddPending(CLI::App& group, Parsed& parsed) {
+  const CommandOptions list(group, parsed, "pending",
+                            "list a consumer group's unacknowledged messages", kGroupPendingHelp);
+  auto& pending = list.Fill<PendingCommand>();
+  list.Add("NAME", "TEXT", pending.group, ParseGroupName, "consumer group name")->required();
+  list.Add("--key", "KEY", pending.key, AsItIs, "list only messages with this key");
+  list.AddNumber("--limit", pending.limit, {uint32_t{1}, uint32_t{1000}},
+                 "list at most N (default 100)");
+  AddPendingChange({group, parsed, "redeliver", "deliver a pending message without its backoff",
+                    kGroupRedeliverHelp},
+                   /*gives_up=*/false);
+  AddPendingChange(
+      {group, parsed, "give-up", "move a pending message to the dead letters", kGroupGiveUpHelp},
+      /*gives_up=*/true);
+}
+
+StatusOr<Position> ParseLetterId(const std::string& text) {
+  if (const std::optional<Position> id = IdOrOffset(text)) return *id;
   return InvalidArgument(fmt::format("'{}' is not a dead letter; copy one from belfry group dead",
                                      TerminalText(text)));
 }
@@ -473,6 +511,8 @@ void AddWorkerGroups(CLI::App& app, Parsed& parsed) {
            "new position: earliest, now, time:RFC3339 or age:DUR")
       ->required();
   replay.AddFlag("--yes", again.yes, "skip the confirmation prompt");
+
+  AddPending(*group, parsed);
 
   const CommandOptions dead(*group, parsed, "dead",
                             "list the dead letters that wait in a consumer group", kGroupDeadHelp);

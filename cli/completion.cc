@@ -42,24 +42,45 @@ constexpr std::string_view kWords = R"(  esac
 constexpr std::string_view kScriptEnd = R"sh(  esac
   [[ $word == -* ]] || _belfry_names
 }
+_belfry_files() {
+  compopt -o filenames 2>/dev/null
+  mapfile -t COMPREPLY < <(compgen -f -- "$1")
+}
 _belfry_names() {
-  local line=${COMP_LINE-} words name typed
+  # kept: the start of the word, which bash does not replace.
+  local line=${COMP_LINE-} words=() word= kept= quote= before_quote= c i name
   line=${line:0:${COMP_POINT-0}}
-  read -ra words <<<"$line"
+  for ((i = 0; i < ${#line}; ++i)); do
+    c=${line:i:1}
+    if [[ $c == \\ && $quote != \' ]]; then
+      ((++i))
+      word+=${line:i:1}
+    elif [[ $quote ]]; then
+      if [[ $c == "$quote" ]]; then quote=; else word+=$c; fi
+    elif [[ $c == [\'\"] ]]; then
+      quote=$c before_quote=$word
+    elif [[ $c == [[:space:]] ]]; then
+      [[ $word ]] && words+=("$word")
+      word= kept=
+    else
+      word+=$c
+      [[ $c == [:=] ]] && kept=$word
+    fi
+  done
   ((${#words[@]} > 0)) || return 0
-  [[ $line == *[[:space:]] ]] && words+=("")
-  typed=${words[-1]}
-  words=("${words[@]//[\'\"\\]/}")
+  [[ $quote ]] && kept=$before_quote
   type -P "${words[0]}" >/dev/null || words[0]=belfry
   local found=()
   while IFS= read -r name; do
-    # bash replaces only what follows the last : or = of a word without quotes.
-    if [[ $typed != [\'\"]* ]]; then
-      local kept=${words[-1]%"${words[-1]##*[:=]}"}
-      printf -v name %q "${name#"$kept"}"
-    fi
+    name=${name#"$kept"}
+    # Inside quotes, bash inserts a name as it is, so one that could end them or expand is left out.
+    case $quote in
+      \') [[ $name == *[\'\\]* ]] && continue ;;
+      \") [[ $name == *[\"\\\$\`!]* ]] && continue ;;
+      *) printf -v name %q "$name" ;;
+    esac
     found+=("$name")
-  done < <("${words[0]}" __complete "${words[@]:1}" 2>/dev/null)
+  done < <("${words[0]}" __complete "${words[@]:1}" "$word" 2>/dev/null)
   ((${#found[@]} == 0)) || COMPREPLY=("${found[@]}")
 }
 complete -F _belfry belfry
@@ -76,7 +97,7 @@ constexpr ValueChoices kValueChoices[] = {
     {"--server", "127.0.0.1:7450"},
     {"--replay", "none memory disk"},
     {"--durability", "sync async"},
-    {"--sort", "name size rate subscribers idle"},
+    {"--sort", "name size rate subscribers idle queued lost subscriptions age"},
     {"SHELL", "bash zsh fish"},
 };
 
@@ -160,8 +181,8 @@ std::string BashCompletion(const CommandReference& belfry) {
   AddPaths(belfry, belfry, script);
   script += kValues;
   script +=
-      "    --tls-ca|--tls-cert|--tls-key|--password-file|--token-file) COMPREPLY=($(compgen -f -- "
-      "\"$word\")); return ;;\n";
+      "    --tls-ca|--tls-cert|--tls-key|--password-file|--token-file) _belfry_files \"$word\"; "
+      "return ;;\n";
   for (const auto& [option, choices] : kValueChoices) {
     script += fmt::format("    {}) COMPREPLY=($(compgen -W '{}' -- \"$word\")); return ;;\n",
                           option, choices);

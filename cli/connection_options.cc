@@ -14,6 +14,7 @@
 #include "cli/contexts.h"
 #include "cli/help_text.h"
 #include "cli/option_values.h"
+#include "cli/text.h"
 #include "common/system_authorities.h"
 
 namespace belfry::cli {
@@ -82,6 +83,11 @@ Status UseContext(const std::string& name, bool replaces_variables, Invocation& 
   // Another login takes the place of the context's as a whole.
   const auto given = invocation.given.find("server");
   const std::string server = given != invocation.given.end() ? given->second : (*context)["server"];
+  if (server.empty()) {
+    return InvalidArgument(fmt::format(
+        "context {0} has no address; pass --server, or run belfry context add {0} --server ADDRESS",
+        name));
+  }
   const StatusOr<BrokerUrl> url = ParseBrokerUrl(server);
   const bool url_logs_in = given != invocation.given.end() && url.ok() && !url->user.empty() &&
                            (url->password || url->user != (*context)["user"]);
@@ -95,7 +101,6 @@ Status UseContext(const std::string& name, bool replaces_variables, Invocation& 
   // The context's login goes to another --server only with the context's TLS.
   const StatusOr<BrokerUrl> own = ParseBrokerUrl((*context)["server"]);
   if (own.ok() && own->tls && global.tls_ca.empty()) global.tls_ca = SystemAuthoritiesFile();
-  if (server.empty()) return {};
   if (!url.ok())
     return InvalidArgument(fmt::format("context {}: {}", name, MessageOf(url.status())));
   UseUrl(*url, global);
@@ -111,8 +116,16 @@ Status UseServer(const std::optional<BrokerUrl>& given, const std::string& conte
   if (takes_context && !context.empty()) return UseContext(context, true, parsed.invocation);
   const char* const variable = std::getenv("BELFRY_URL");
   if (!given && (variable == nullptr || *variable == '\0')) {
-    const std::string current = takes_context ? CurrentContext() : "";
-    return current.empty() ? Status() : UseContext(current, false, parsed.invocation);
+    if (!takes_context) return {};
+    const StatusOr<std::string> current = ReadCurrentContext();
+    if (!current.ok()) return current.status();
+    if (std::getenv("BELFRY_CONTEXT") != nullptr && parsed.invocation.remark.empty()) {
+      parsed.invocation.remark =
+          fmt::format("# BELFRY_CONTEXT is empty, so the command uses {}",
+                      current->empty() ? parsed.invocation.global.servers.front()
+                                       : "the current context " + TerminalText(*current));
+    }
+    return current->empty() ? Status() : UseContext(*current, false, parsed.invocation);
   }
   const StatusOr<BrokerUrl> url = given ? *given : ParseBrokerUrl(variable);
   if (!url.ok()) return InvalidArgument("BELFRY_URL: " + MessageOf(url.status()));

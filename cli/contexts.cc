@@ -144,9 +144,23 @@ Status DeleteContext(const std::string& name) {
       fmt::format("cannot delete context {}: {}; check its directory", name, error.message()));
 }
 
-std::string CurrentContext() {
-  return std::string(Trimmed(ReadContextFile(CurrentContextPath()).value_or("")));
+StatusOr<std::string> ReadCurrentContext() {
+  std::error_code error;
+  const fs::path path = CurrentContextPath();
+  // Under sudo, HOME may be that of another user.
+  const bool is_hidden = !fs::exists(ContextsHome(), error);
+  if (is_hidden || fs::symlink_status(path, error).type() == fs::file_type::not_found) {
+    return std::string();
+  }
+  const StatusOr<std::string> text = ReadContextFile(path);
+  if (text.ok()) return std::string(Trimmed(*text));
+  return FailedPrecondition(
+      fmt::format("cannot read the current context from {}: {}; pass --context or --server, or run "
+                  "belfry context use",
+                  TerminalText(path.string()), MessageOf(text.status())));
 }
+
+std::string CurrentContext() { return ReadCurrentContext().value_or(""); }
 
 Status SetCurrentContext(const std::string& name) {
   return ReplaceContextFile(CurrentContextPath(), name + "\n");

@@ -35,6 +35,8 @@ Status DeleteContext(const std::string& name);
 
 // Empty: there is none.
 std::string CurrentContext();
+// The same for a command that connects: an unreadable file is an error.
+StatusOr<std::string> ReadCurrentContext();
 Status SetCurrentContext(const std::string& name);
 
 }  // namespace belfry::cli

@@ -5,6 +5,7 @@
 
 #include "cli/amount_text.h"
 #include "cli/json_writer.h"
+#include "cli/publisher_report.h"
 #include "cli/text.h"
 
 namespace belfry::cli {
@@ -17,6 +18,11 @@ std::string NearFilterJson(const v1::NearFilter& near) {
       .TextOrNull("problem", near.problem())
       .TextOrNull("fix", near.fix())
       .Line();
+}
+
+// Brokers before 0.6 do not set the flag.
+bool IsUncertain(const v1::DeliveryVerdict& verdict) {
+  return verdict.uncertain() || verdict.reason() == "unknown" || verdict.reason() == "dropping";
 }
 
 }  // namespace
@@ -35,6 +41,7 @@ std::string FilterText(const v1::SubscriptionStatus& subscription) {
   }
   if (subscription.replay() && subscription.group().empty()) more += ", replay";
   if (subscription.keys() != 0) more += ", " + Plural(subscription.keys(), "key");
+  if (subscription.observer()) more += ", observer";
   if (subscription.pending()) more += ", not confirmed yet";
   if (subscription.state() == v1::SESSION_STATE_PARKED) more += ", disconnected";
   return TerminalText(subscription.filter()) + (more.empty() ? "" : " (" + more.substr(2) + ")");
@@ -56,6 +63,7 @@ std::string SubscriptionJson(const v1::SubscriptionStatus& subscription) {
       .Bool("replay", subscription.replay())
       .Number("keys", subscription.keys())
       .Bool("pending", subscription.pending())
+      .Bool("observer", subscription.observer())
       .Line();
 }
 
@@ -82,7 +90,7 @@ std::string DeliveryText(const WhyCommand& command, const v1::DeliveryVerdict& v
   const v1::SessionStatus& session = verdict.session();
   const std::string client =
       TerminalText(verdict.has_session() ? session.client_id() : command.client);
-  const bool is_unsure = verdict.reason() == "unknown" || verdict.reason() == "dropping";
+  const bool is_unsure = IsUncertain(verdict);
   const std::string answer = verdict.reason().empty() ? style.Green("yes")
                              : is_unsure              ? style.Yellow("maybe not")
                                                       : style.Red("no");
@@ -118,6 +126,7 @@ std::string DeliveryJson(const WhyCommand& command, const v1::DeliveryVerdict& v
       .Text("topic", command.topic)
       .Bool("reaches", verdict.reason().empty())
       .TextOrNull("reason", verdict.reason())
+      .Bool("uncertain", IsUncertain(verdict))
       .Text("explanation", verdict.explanation())
       .TextOrNull("fix", verdict.fix())
       .Raw("notes", JsonArray(verdict.notes(), JsonString))
@@ -131,6 +140,7 @@ std::string DeliveryJson(const WhyCommand& command, const v1::DeliveryVerdict& v
       .Number("client_dropped", session.client_dropped())
       .Raw("matching", JsonArray(verdict.matching(), SubscriptionJson))
       .Raw("nearest", JsonArray(verdict.nearest(), NearFilterJson))
+      .Raw("refused_publishers", JsonArray(explanation.refused_publishers(), PublisherJson))
       .Raw("missing_nodes", JsonArray(explanation.missing_nodes(), MissingNodeJson))
       .Line();
 }

@@ -21,7 +21,7 @@ int RunDisk(const GlobalOptions& global) {
   const Status listed =
       (*admin)->ListTopics(TopicsMatching(""), global.timeout, [&](const v1::TopicStatus& topic) {
         lacks_topics = lacks_topics || topic.replay_incomplete();
-        if (topic.missing_nodes().empty()) sizes.Add(topic);
+        sizes.Add(topic);
         return true;
       });
   if (!listed.ok()) return Fail(AdminProblem(listed));

@@ -11,6 +11,7 @@
 #include "cli/json_writer.h"
 #include "cli/table.h"
 #include "cli/text.h"
+#include "common/admin/topic_size.h"
 
 namespace belfry::cli {
 namespace {
@@ -45,12 +46,26 @@ std::string NodeDiskJson(const v1::NodeDiskUse& node) {
 }  // namespace
 
 void TopicSizes::Add(const v1::TopicStatus& topic) {
-  incomplete = incomplete || !topic.missing_nodes().empty();
+  incomplete = incomplete || !topic.missing_nodes().empty() || !topic.problem().empty();
+  if (topic.has_unserved()) {
+    const uint64_t size = SizeOf(topic.unserved().log());
+    ++unserved;
+    unserved_bytes += size;
+    total_bytes += size * topic.unserved().replicas();
+    if (size >= largest_unserved_bytes) {
+      largest_unserved_bytes = size;
+      largest_unserved = topic.topic();
+    }
+  }
   if (!topic.has_log() || topic.settings().replay() != "disk") return;
   ++topics;
   messages += topic.log().head() - topic.log().floor();
   bytes += topic.log().bytes();
-  replica_bytes += topic.log().bytes() * std::max(topic.settings().replicas(), 1U);
+  entries += topic.log().values();
+  entry_bytes += topic.log().entry_bytes();
+  const uint32_t replicas = std::max(topic.settings().replicas(), 1U);
+  replica_bytes += topic.log().bytes() * replicas;
+  total_bytes += SizeOf(topic.log()) * replicas;
 }
 
 std::string DiskText(const v1::DiskUse& use, const TopicSizes& sizes, const Style& style) {
@@ -80,17 +95,29 @@ std::string DiskText(const v1::DiskUse& use, const TopicSizes& sizes, const Styl
   add("topics", sizes.bytes,
       fmt::format("{}{} in {}", sizes.incomplete ? "at least " : "",
                   Plural(sizes.messages, "message"), Plural(sizes.topics, "persistent topic")));
-  if (sizes.replica_bytes != sizes.bytes) {
-    add("replicas", sizes.replica_bytes, "the same with all their replicas");
+  if (sizes.entries != 0) {
+    add("entries", sizes.entry_bytes,
+        fmt::format("the values of {}, which retention does not remove",
+                    Plural(sizes.entries, "key")));
+  }
+  if (sizes.unserved != 0) {
+    add("unserved", sizes.unserved_bytes,
+        fmt::format("{} without replay = \"disk\", {}{}; belfry topic delete frees the space",
+                    Plural(sizes.unserved, "log"), sizes.unserved == 1 ? "of " : "the largest of ",
+                    TerminalText(sizes.largest_unserved)));
+  }
+  if (sizes.total_bytes != sizes.bytes + sizes.entry_bytes + sizes.unserved_bytes) {
+    add("replicas", sizes.total_bytes, "the same with all their replicas");
   }
   const uint64_t tables = OfAllNodes(use, &Node::table_bytes);
+  const bool is_comparable = !sizes.incomplete && use.missing_nodes().empty();
   add("tables", tables,
-      sizes.incomplete ? "the messages, their indexes, and deleted ones until they are compacted"
-      : tables > sizes.replica_bytes
-          ? fmt::format("of these, at least {} are indexes, and deleted or expired messages that "
-                        "the next compaction removes",
-                        BytesText(tables - sizes.replica_bytes))
-          : "the messages, compressed, but for the latest");
+      !is_comparable ? "the topics, their indexes, and deleted data until it is compacted"
+      : tables > sizes.total_bytes
+          ? fmt::format("of these, at least {} are indexes, idempotency keys, and deleted or "
+                        "replaced data; compactions free only the last",
+                        BytesText(tables - sizes.total_bytes))
+          : "the topics, compressed, but for the latest writes");
   add("logs", OfAllNodes(use, &Node::log_bytes),
       "the latest writes, until they are in the tables and on all replicas");
   add("reserved", OfAllNodes(use, &Node::reserved_bytes), "allocated ahead for files that grow");
@@ -106,6 +133,11 @@ std::string DiskJson(const v1::DiskUse& use, const TopicSizes& sizes) {
       .Number("messages", sizes.messages)
       .Number("topic_bytes", sizes.bytes)
       .Number("replica_bytes", sizes.replica_bytes)
+      .Number("entries", sizes.entries)
+      .Number("entry_bytes", sizes.entry_bytes)
+      .Number("unserved_logs", sizes.unserved)
+      .Number("unserved_bytes", sizes.unserved_bytes)
+      .Number("total_bytes", sizes.total_bytes)
       .Bool("incomplete", sizes.incomplete)
       .Raw("nodes", JsonArray(use.nodes(), NodeDiskJson))
       .Raw("missing_nodes", JsonArray(use.missing_nodes(), MissingNodeJson))

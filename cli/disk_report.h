@@ -21,6 +21,15 @@ struct TopicSizes {
   uint64_t messages = 0;
   uint64_t bytes = 0;
   uint64_t replica_bytes = 0;
+  uint64_t entries = 0;
+  uint64_t entry_bytes = 0;
+  // Logs that are not served, with their entries, and the largest of them.
+  uint64_t unserved = 0;
+  uint64_t unserved_bytes = 0;
+  std::string largest_unserved;
+  uint64_t largest_unserved_bytes = 0;
+  // Messages, entries and unserved logs, with all their replicas.
+  uint64_t total_bytes = 0;
   // Some shards or nodes have not listed theirs.
   bool incomplete = false;
 };

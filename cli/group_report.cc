@@ -19,6 +19,15 @@ namespace {
 
 std::string SettingText(uint64_t ms) { return FormatDuration(std::chrono::milliseconds(ms)); }
 
+std::string CellText(std::string_view bytes) {
+  constexpr size_t kColumnsMax = 80;
+  return CutToWidth(TerminalText(bytes.substr(0, 4 * kColumnsMax)), kColumnsMax);
+}
+
+std::string IdText(const v1::PendingMessageId& id) {
+  return id.epoch() == 0 ? "" : MessageId(Position{id.epoch(), id.offset()});
+}
+
 std::string RetriesText(const v1::GroupSettings& settings) {
   const std::string pauses = fmt::format("initial backoff {}", SettingText(settings.backoff_ms()));
   if (settings.tries() == 0) return "no limit, " + pauses;
@@ -50,8 +59,9 @@ std::string WorkersText(const v1::GroupStatus& group, const Style& style) {
 }  // namespace
 
 std::vector<Table::Column> GroupColumns() {
-  return {{"GROUP"},        {"FILTER"},     {"WORKERS", true}, {"LAG", true}, {"IN FLIGHT", true},
-          {"OLDEST", true}, {"DEAD", true}, {"WAITING", true}, {"NODE"}};
+  return {{"GROUP"},           {"FILTER"},       {"WORKERS", true}, {"LAG", true},
+          {"IN FLIGHT", true}, {"OLDEST", true}, {"DEAD", true},    {"WAITING", true},
+          {"STUCK", true},     {"LOST", true},   {"NODE"}};
 }
 
 void AddTo(Table& table, const v1::GroupStatus& group) {
@@ -60,8 +70,10 @@ void AddTo(Table& table, const v1::GroupStatus& group) {
              fmt::format("{}", group.open()), group.lag() == 0 ? "-" : AgeText(group.oldest_ms()),
              fmt::format("{}", group.dead()),
              group.has_dead_waiting() ? fmt::format("{}", group.dead_waiting()) : "?",
+             fmt::format("{}", group.stuck()),
+             group.lost() == 0 && group.gaps() != 0 ? "some" : fmt::format("{}", group.lost()),
              TerminalText(group.node_id())},
-            !group.problem().empty());
+            !group.problem().empty() || group.stuck() != 0 || group.recent_loss());
 }
 
 std::string GroupText(const v1::GroupStatus& group, const Style& style) {
@@ -82,6 +94,11 @@ std::string GroupText(const v1::GroupStatus& group, const Style& style) {
   text += fmt::format("\nacked      {}; {} failed {}, {}, since this node took over the group\n",
                       group.done(), group.failed(), group.failed() == 1 ? "attempt" : "attempts",
                       Plural(group.dead(), "dead letter"));
+  if (group.stuck() != 0) {
+    text +=
+        fmt::format("stuck      {}; see belfry group pending {}\n",
+                    style.Yellow(Plural(group.stuck(), "message")), TerminalText(group.group()));
+  }
   if (group.dead_waiting() != 0) {
     text += fmt::format("waiting    {}; see belfry group dead {}\n",
                         style.Yellow(Plural(group.dead_waiting(), "dead letter")),
@@ -139,6 +156,8 @@ std::string GroupJson(const v1::GroupStatus& group) {
       .Fields(changed.Line())
       .Number("lost", group.lost())
       .Number("gaps", group.gaps())
+      .Bool("recent_loss", group.recent_loss())
+      .Number("stuck", group.stuck())
       .Number("deadline_ms", settings.deadline_ms())
       .Number("tries", settings.tries())
       .Number("backoff_ms", settings.backoff_ms())
@@ -151,19 +170,54 @@ std::string GroupJson(const v1::GroupStatus& group) {
       .Line();
 }
 
+std::vector<Table::Column> PendingColumns() {
+  return {{"TOPIC"},  {"OFFSET", true},       {"KEY"},       {"STATE"}, {"ATTEMPTS", true},
+          {"WORKER"}, {"NEXT ATTEMPT", true}, {"LAST ERROR"}};
+}
+
+void AddTo(Table& table, const v1::PendingMessage& message) {
+  const v1::PendingMessageId& id = message.id();
+  // The offset alone would name a message of the topic itself.
+  const bool needs_id = message.is_dead_letter() || id.epoch() == 0;
+  const char* const no_error = message.attempts() == 0 || !message.worker().empty() ? "-" : "?";
+  table.Add({TerminalText(id.topic()), needs_id ? OrDash(IdText(id)) : std::to_string(id.offset()),
+             message.key().empty() ? "-" : CellText(message.key()),
+             message.state() == "in_flight" ? "in flight" : TerminalText(message.state()),
+             std::to_string(message.attempts()), OrDash(message.worker()),
+             message.has_next_attempt_ms() ? "in " + AgeText(message.next_attempt_ms()) : "-",
+             message.last_error().empty() ? no_error : CellText(message.last_error())},
+            message.stuck());
+}
+
+std::string PendingJson(const v1::PendingMessage& message) {
+  const v1::PendingMessageId& id = message.id();
+  return JsonObject()
+      .Text("topic", id.topic())
+      .TextOrNull("id", IdText(id))
+      .OptionalNumber("offset", id.epoch() == 0 ? std::nullopt : std::optional(id.offset()))
+      .Text("time", Rfc3339(message.time_unix_us()))
+      .Bytes("key", message.key())
+      .Text("state", message.state())
+      .Bool("stuck", message.stuck())
+      .Bool("dead_letter", message.is_dead_letter())
+      .Number("attempts", message.attempts())
+      .TextOrNull("worker", message.worker())
+      .OptionalNumber("next_attempt_ms", message.has_next_attempt_ms()
+                                             ? std::optional(message.next_attempt_ms())
+                                             : std::nullopt)
+      .TextOrNull("last_error", message.last_error())
+      .Line();
+}
+
 std::vector<Table::Column> DeadLetterColumns() {
   return {{"ID", true}, {"TIME"}, {"ATTEMPTS", true}, {"TOPIC"}, {"REASON"}, {"PAYLOAD"}};
 }
 
 void AddTo(Table& table, const v1::DeadLetter& letter) {
-  constexpr size_t kColumnsMax = 80;
-  const auto cut = [](std::string_view bytes) {
-    return CutToWidth(TerminalText(bytes.substr(0, 4 * kColumnsMax)), kColumnsMax);
-  };
   const std::string time = Rfc3339(letter.time_unix_us());
   table.Add({fmt::format("{}", letter.id().offset()), time.substr(0, time.rfind('.')) + "Z",
              fmt::format("{}", letter.attempts()), TerminalText(letter.topic()),
-             cut(letter.reason()), cut(letter.payload())});
+             CellText(letter.reason()), CellText(letter.payload())});
 }
 
 std::string DeadLetterJson(const v1::DeadLetter& letter) {

@@ -19,6 +19,10 @@ void AddTo(Table& table, const v1::GroupStatus& group);
 std::string GroupText(const v1::GroupStatus& group, const Style& style);
 std::string GroupJson(const v1::GroupStatus& group);
 
+std::vector<Table::Column> PendingColumns();
+void AddTo(Table& table, const v1::PendingMessage& message);
+std::string PendingJson(const v1::PendingMessage& message);
+
 std::vector<Table::Column> DeadLetterColumns();
 void AddTo(Table& table, const v1::DeadLetter& letter);
 std::string DeadLetterJson(const v1::DeadLetter& letter);

@@ -80,23 +80,33 @@ v1::ChangeGroupRequest ChangeOf(const GroupCommand& command) {
   return change;
 }
 
-// None: go on. Otherwise the exit code.
-std::optional<int> AskFirst(const GroupCommand& command) {
-  const bool deletes = command.action == GroupCommand::Action::kDelete;
-  const bool discards = command.action == GroupCommand::Action::kDiscard && command.all;
-  if (command.yes || (!deletes && !discards && command.action != GroupCommand::Action::kReplay)) {
-    return std::nullopt;
+bool NeedsConfirmation(const GroupCommand& command) {
+  using Action = GroupCommand::Action;
+  return !command.yes && (command.action == Action::kDelete || command.action == Action::kReplay ||
+                          (command.action == Action::kDiscard && command.all));
+}
+
+// `group` is null if the group's figures are unknown.
+std::string LossOf(const GroupCommand& command, const v1::GroupStatus* group) {
+  const std::string name = "consumer group " + TerminalText(command.group);
+  if (command.action == GroupCommand::Action::kDiscard) {
+    return fmt::format("{} will discard {}", name,
+                       group != nullptr && group->has_dead_waiting()
+                           ? "its " + Plural(group->dead_waiting(), "waiting dead letter")
+                           : "all dead letters that wait");
   }
-  const std::string what = fmt::format("consumer group {} will {}", TerminalText(command.group),
-                                       deletes    ? "be deleted along with its positions"
-                                       : discards ? "discard all dead letters that wait"
-                                                  : "discard its acknowledgements");
-  if (!CanAsk()) {
-    Fail(fmt::format("{}, but there is no terminal to confirm on; add --yes", what));
-    return kCannotAsk;
+  const std::string lag =
+      group == nullptr
+          ? ""
+          : fmt::format("; it has {} of {}", Plural(group->lag(), "unacknowledged message"),
+                        TerminalText(group->filter()));
+  if (command.action == GroupCommand::Action::kDelete) {
+    return fmt::format("{} will be deleted along with its positions{}", name, lag);
   }
-  if (Confirmed(fmt::format("belfry: {}. Continue?", what))) return std::nullopt;
-  return Fail("nothing was changed; answer y to confirm");
+  return fmt::format(
+      "{} will discard its acknowledgements, skip the messages before the new position and get "
+      "the later ones again{}",
+      name, lag);
 }
 
 }  // namespace
@@ -115,8 +125,13 @@ int RunGroups(const GlobalOptions& global) {
     Remark("# some shards are unavailable, so the list may lack consumer groups");
   } else if (overview->node().store().state() == "offline") {
     Remark("# the store is offline, so the list may lack consumer groups");
-  } else if (list.count() == 0) {
+  } else if (list.count() == 0 && overview->missing_nodes().empty()) {
     Remark("# no consumer groups");
+  }
+  for (const v1::GroupStatus& group : overview->groups()) {
+    if (global.json || group.stuck() == 0) continue;
+    Remark(fmt::format("# {0} has {1}; see belfry group pending {0}", TerminalText(group.group()),
+                       Plural(group.stuck(), "stuck message")));
   }
   for (const v1::MissingNode& node : overview->missing_nodes()) {
     Remark(fmt::format("# node {} is not responding, so the list may be incomplete",
@@ -126,13 +141,23 @@ int RunGroups(const GlobalOptions& global) {
 }
 
 int RunGroup(const GlobalOptions& global, const GroupCommand& command) {
-  if (const std::optional<int> exit_code = AskFirst(command)) return *exit_code;
+  const bool asks = NeedsConfirmation(command);
+  if (asks && !CanAsk()) {
+    Fail(LossOf(command, nullptr) + ", but there is no terminal to confirm on; add --yes");
+    return kCannotAsk;
+  }
   auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
   const bool deletes = command.action == GroupCommand::Action::kDelete;
-  // A group that cannot be shown may still be deleted.
+  // A group that cannot be shown may still be changed.
   const StatusOr<v1::GroupStatus> before =
-      deletes ? (*admin)->GetGroup(command.group, kShowPatience) : NotFound("");
+      deletes || asks ? (*admin)->GetGroup(command.group, kShowPatience) : NotFound("");
+  if (asks && before.status().code() == StatusCode::kNotFound) {
+    return Fail(AdminProblem(before.status()));
+  }
+  if (asks && !Confirmed(global, LossOf(command, before.ok() ? &*before : nullptr))) {
+    return Fail("nothing was changed; answer y to confirm");
+  }
   const StatusOr<v1::GroupStatus> group =
       command.action == GroupCommand::Action::kShow
           ? (*admin)->GetGroup(command.group, global.timeout)
@@ -160,6 +185,54 @@ int RunGroup(const GlobalOptions& global, const GroupCommand& command) {
                        Plural(group->letters_changed(), "dead letter"), text);
   }
   return PrintBlock(text) ? 0 : Fail(kCannotWrite);
+}
+
+int RunPending(const GlobalOptions& global, const PendingCommand& command) {
+  auto admin = Admin::Create(global);
+  if (!admin.ok()) return Fail(MessageOf(admin.status()));
+  v1::ListPendingMessagesRequest request;
+  request.set_group(command.group);
+  request.set_limit(command.limit);
+  if (command.key) request.set_key(*command.key);
+  const auto pending = (*admin)->ListPendingMessages(request, global.timeout);
+  if (!pending.ok()) return Fail(AdminProblem(pending.status()));
+  ListPrinter list(global, PendingColumns());
+  for (const v1::PendingMessage& message : pending->messages()) {
+    if (!list.Add(message, PendingJson)) break;
+  }
+  if (!list.End()) return Fail(kCannotWrite);
+  if (pending->total() > list.count()) {
+    Remark(fmt::format("# {} more; raise --limit, or select by --key",
+                       pending->total() - list.count()));
+  }
+  if (pending->unread() != 0) {
+    Remark(
+        fmt::format("# the group has yet to read {}", Plural(pending->unread(), "more message")));
+  } else if (!global.json && list.count() == 0) {
+    Remark(command.key ? "# no pending message has this key" : "# no messages are pending");
+  }
+  return 0;
+}
+
+int RunPendingChange(const GlobalOptions& global, const PendingChangeCommand& command) {
+  auto admin = Admin::Create(global);
+  if (!admin.ok()) return Fail(MessageOf(admin.status()));
+  v1::ChangeGroupRequest change;
+  change.set_group(command.group);
+  change.set_action(command.gives_up ? v1::ChangeGroupRequest::ACTION_DEAD_LETTER
+                                     : v1::ChangeGroupRequest::ACTION_REDELIVER);
+  change.mutable_message()->set_topic(command.topic);
+  change.mutable_message()->set_epoch(command.id.epoch);
+  change.mutable_message()->set_offset(command.id.offset);
+  const auto group = (*admin)->ChangeGroup(change, global.timeout);
+  if (!group.ok()) return Fail(AdminProblem(group.status()));
+  const std::string text =
+      fmt::format("{}: {} at offset {}",
+                  command.gives_up ? "moved to " + TerminalText(group->settings().dead_letter())
+                  : group->workers_total() == 0 ? "ready, but the group has no workers"
+                                                : "redelivering",
+                  TerminalText(command.topic), command.id.offset);
+  return PrintBlock(global.json ? GroupJson(*group) : text) ? 0 : Fail(kCannotWrite);
 }
 
 int RunDeadLetters(const GlobalOptions& global, const DeadLettersCommand& command) {

@@ -20,8 +20,9 @@ constexpr char kLocal[] = "show only this node, not the whole cluster";
 constexpr char kAsGlob[] = "treat TOPIC as a Redis pattern with *, ? and [a-c]";
 constexpr char kWhichClient[] = "client name, user or session id, as shown by belfry sessions";
 
-// Allowed, and probably meant as a Redis pattern.
-void DoubtGlob(Parsed& parsed, const std::string& text, bool is_wildcard) {
+// Allowed, and probably meant as a wildcard of MQTT or RabbitMQ, or as a Redis pattern.
+void DoubtPattern(Parsed& parsed, const std::string& text, bool is_wildcard) {
+  DoubtWildcard(parsed, text);
   const bool has_mark = text.starts_with(kGlobMark);
   if (!has_mark && (is_wildcard || !LooksLikeGlob(text))) return;
   parsed.invocation.remark = fmt::format(
@@ -73,10 +74,8 @@ void AddTopicSet(CLI::App& app, CLI::App& topic, Parsed& parsed) {
   const auto parse = [options, &parsed, &set](const std::string& text, bool literal) {
     if (options.IsOn("--glob")) return ParseRuleGlob(text);
     set.wildcard = options.IsOn("--wildcard") || (!literal && LooksLikeFilter(text));
-    if (!literal) DoubtGlob(parsed, text, set.wildcard);
-    if (!set.wildcard) return ParseTopic(text, literal, "");
-    DoubtWildcard(parsed, text);
-    return ParseWildcard(text);
+    if (!literal) DoubtPattern(parsed, text, set.wildcard);
+    return set.wildcard ? ParseWildcard(text) : ParseTopic(text, literal, "");
   };
   CLI::Option* literal = options.AddTopic(set.topic, "topic to change, or a filter", parse);
   CLI::Option* wildcard =
@@ -120,8 +119,7 @@ void AddTopicList(CLI::App& app, Parsed& parsed) {
   auto& topics = list.Fill<TopicsCommand>(CheckTopicList);
   const auto parse = [list, &parsed, &topics](const std::string& text) -> StatusOr<std::string> {
     if (list.IsOn("--glob")) return ParseRuleGlob(text);
-    DoubtWildcard(parsed, text);
-    DoubtGlob(parsed, text, LooksLikeFilter(text));
+    DoubtPattern(parsed, text, LooksLikeFilter(text));
     StatusOr<std::string> filter = ParseWildcard(text);
     if (filter.ok() || !ValidateRuleGlob(text).ok()) return filter;
     if (!text.starts_with(kGlobMark)) {
@@ -166,7 +164,7 @@ void AddTopics(CLI::App& app, Parsed& parsed) {
   const auto parse = [erase, &parsed, &erased](const std::string& text, bool literal) {
     if (erase.IsOn("--glob")) return ParseRuleGlob(text);
     erased.wildcard = !literal && LooksLikeFilter(text);
-    if (!literal) DoubtGlob(parsed, text, erased.wildcard);
+    if (!literal) DoubtPattern(parsed, text, erased.wildcard);
     return erased.wildcard ? ParseWildcard(text) : ParseTopic(text, literal, "");
   };
   CLI::Option* const literal = erase.AddTopic(erased.topic, "topic to delete, or a filter", parse);
@@ -186,6 +184,10 @@ void AddSessions(CLI::App& app, Parsed& parsed) {
   list.Add("--client", "NAME", sessions.client, ParseClient,
            "list only the sessions of this client or user");
   list.AddFlag("--local", sessions.local, kLocal);
+  list.AddChoice<SessionSort>("--sort", "BY", sessions.order,
+                              {kSessionSorts.begin(), kSessionSorts.end()},
+                              "order by name, or by rate, queued, lost, subscriptions or age, the "
+                              "greatest first");
   list.AddLimit(sessions.limit);
   CLI::App* session = AddGroup(app, "session", "manage a client session", kSessionHelp);
   const CommandOptions show(*session, parsed, "show", "show a session and its subscriptions",
@@ -208,6 +210,12 @@ void AddDiagnoses(CLI::App& app, Parsed& parsed) {
                 ParseShownTopic, /*required=*/false);
   list.Add("--client", "NAME", subscriptions.client, ParseClient, kWhichClient);
   list.AddLimit(subscriptions.limit);
+  const CommandOptions busiest(app, parsed, "publishers",
+                               "list the busiest publishers and their refusals", kPublishersHelp);
+  auto& publishers = busiest.Fill<PublishersCommand>();
+  busiest.AddTopic(publishers.topic, "count only the messages to this topic", ParseShownTopic,
+                   /*required=*/false);
+  busiest.Add("--client", "NAME", publishers.client, ParseClient, kWhichClient);
   const CommandOptions options(
       app, parsed, "why", "say whether a topic's messages reach a client, and why not", kWhyHelp);
   auto& why = options.Fill<WhyCommand>();

@@ -50,6 +50,11 @@ class ListPrinter {
   bool ok_ = true;
 };
 
+// Remarks on an empty list.
+inline void TellNone(std::string_view what, bool is_complete) {
+  Remark(fmt::format("# no {}{}", what, is_complete ? "" : " on the nodes that respond"));
+}
+
 // "# WHAT on node b are not listed: ...", for each v1::MissingNode.
 template <class Nodes>
 void TellMissing(std::string_view what, const Nodes& nodes) {

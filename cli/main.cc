@@ -77,6 +77,11 @@ struct Runner {
   int operator()(const DeadLettersCommand& command) const {
     return RunDeadLetters(global, command);
   }
+  int operator()(const PendingCommand& command) const { return RunPending(global, command); }
+  int operator()(const PendingChangeCommand& command) const {
+    return RunPendingChange(global, command);
+  }
+  int operator()(const PublishersCommand& command) const { return RunPublishers(global, command); }
   int operator()(const RulesCommand& command) const { return RunRules(global, command); }
   int operator()(const DiskCommand&) const { return RunDisk(global); }
   int operator()(const SubscriptionsCommand& command) const {

@@ -24,6 +24,7 @@
 #include "bench/load/replay_plan.h"
 #include "cli/contexts.h"
 #include "cli/option_values.h"
+#include "common/admin/session_sort.h"
 #include "common/admin/topic_sort.h"
 #include "common/clock.h"
 #include "common/topic/filter.h"
@@ -90,6 +91,8 @@ struct SubCommand {
   std::optional<Start> from;
   bool skip_damaged = false;
   bool caught_up = false;
+  // Counts as no subscriber.
+  bool observe = false;
   // Ends after that many messages.
   std::optional<uint64_t> count;
   // Ends after the global timeout, which was given for that.
@@ -192,6 +195,27 @@ struct DeadLettersCommand {
   Limit limit;
 };
 
+struct PendingCommand {
+  std::string group;
+  std::optional<std::string> key;
+  uint32_t limit = 100;
+};
+
+// belfry group redeliver, and belfry group give-up.
+struct PendingChangeCommand {
+  bool gives_up = false;
+  std::string group;
+  std::string topic;
+  // Epoch 0: the topic's current one.
+  Position id;
+};
+
+struct PublishersCommand {
+  // Each may be empty.
+  std::string topic;
+  std::string client;
+};
+
 struct TopicsCommand {
   using Order = TopicSort;
 
@@ -280,6 +304,8 @@ struct SessionsCommand {
   bool slow_only = false;
   // As in v1::ListSessionsRequest.
   std::string client;
+  // Unset: as they come.
+  std::optional<SessionSort> order;
   Limit limit;
 };
 
@@ -397,7 +423,8 @@ using Command = std::variant<
     CompletionCommand, ClusterReplaceCommand, ClusterChangeCommand, ClusterCopiesCommand,
     ClusterBalanceCommand, ClusterRecoverCommand, MembersCommand, JoinCommand, RequestCommand,
     ReplyCommand, GroupsCommand, GroupCommand, DeadLettersCommand, RulesCommand, DiskCommand,
-    SubscriptionsCommand, WhyCommand, ContextCommand>;
+    SubscriptionsCommand, WhyCommand, ContextCommand, PendingCommand, PendingChangeCommand,
+    PublishersCommand>;
 
 struct Invocation {
   GlobalOptions global;

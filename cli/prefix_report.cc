@@ -6,6 +6,7 @@
 #include "cli/amount_text.h"
 #include "cli/json_writer.h"
 #include "cli/text.h"
+#include "common/admin/topic_size.h"
 
 namespace belfry::cli {
 
@@ -18,7 +19,7 @@ void AddTo(Table& table, const TopicTotal& total) {
   const v1::TopicStatus& sums = total.sums;
   table.Add({fmt::format("{}", total.topics), fmt::format("{}", sums.subscribers()),
              fmt::format("{}", sums.messages_in()), fmt::format("{:.1f}", sums.messages_in_per_s()),
-             fmt::format("{}", sums.log().head()), BytesText(sums.log().bytes()),
+             fmt::format("{}", sums.log().head()), BytesText(SizeOf(sums)),
              TerminalText(sums.topic())});
 }
 
@@ -32,6 +33,9 @@ std::string PrefixJson(const TopicTotal& total) {
       .Decimal("messages_in_per_s", sums.messages_in_per_s(), 1)
       .Number("stored_messages", sums.log().head())
       .Number("bytes", sums.log().bytes())
+      .Number("entry_bytes", sums.log().entry_bytes())
+      .Number("unserved_bytes", SizeOf(sums.unserved().log()))
+      .Number("total_bytes", SizeOf(sums))
       .Line();
 }
 

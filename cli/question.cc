@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/question.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -9,8 +11,9 @@ namespace belfry::cli {
 
 bool CanAsk() { return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1; }
 
-bool Confirmed(const std::string& question) {
-  std::fprintf(stderr, "%s [y/N] ", question.c_str());
+bool Confirmed(const GlobalOptions& global, const std::string& what) {
+  fmt::print(stderr, "belfry: on {}, {}. Continue? [y/N] ", fmt::join(global.servers, " or "),
+             what);
   std::fflush(stderr);
   char answer[16];
   if (std::fgets(answer, sizeof answer, stdin) == nullptr) return false;

@@ -7,12 +7,14 @@
 
 #include <string>
 
+#include "cli/options.h"
+
 namespace belfry::cli {
 
 // Somebody can read a question, and answer it. If not, the command ends with kCannotAsk.
 bool CanAsk();
 inline constexpr int kCannotAsk = 2;
-// Waits for the answer; anything but yes is no.
-bool Confirmed(const std::string& question);
+// Asks "On SERVER, WHAT. Continue?" and waits for the answer; anything but yes is no.
+bool Confirmed(const GlobalOptions& global, const std::string& what);
 
 }  // namespace belfry::cli

@@ -93,7 +93,11 @@ int RunClusterRecover(const GlobalOptions& global, const ClusterRecoverCommand& 
       Fail("nothing was changed, because there is no terminal to confirm on; add --yes to recover");
       return kCannotAsk;
     }
-    if (!Confirmed(fmt::format("Continue without {}?", missing))) {
+    const uint32_t emptied = command.begin_empty ? lost->groups_without_copy() : 0;
+    const std::string what = fmt::format(
+        "this continues without {} and loses the messages that only they have{}", missing,
+        emptied == 0 ? "" : fmt::format(", and all messages of {} shards", emptied));
+    if (!Confirmed(global, what)) {
       return Fail("nothing was changed; answer y to recover");
     }
   }

@@ -5,6 +5,7 @@
 
 #include "cli/amount_text.h"
 #include "cli/json_writer.h"
+#include "cli/publisher_report.h"
 #include "cli/text.h"
 
 namespace belfry::cli {
@@ -21,14 +22,15 @@ std::string OldestText(const v1::SessionStatus& session) {
 }  // namespace
 
 std::string StateText(const v1::SessionStatus& session) {
-  return fmt::format("{}{}", IsParked(session) ? "waiting for its client" : "connected",
-                     session.slow() ? ", slow" : "");
+  return fmt::format("{}{}{}", IsParked(session) ? "waiting for its client" : "connected",
+                     session.observer() ? ", observer" : "", session.slow() ? ", slow" : "");
 }
 
 std::vector<Table::Column> SessionColumns() {
   return {
       {"SESSION"},     {"NODE"},         {"STATE"},      {"SUBS", true},      {"QUEUED", true},
       {"BYTES", true}, {"OLDEST", true}, {"LOST", true}, {"IN CLIENT", true}, {"LOST THERE", true},
+      {"PUB/S", true}, {"PUBLISHED", true}, {"REFUSED"},
       {"AGE", true},   {"CLIENT"},       {"ADDRESS"}};
 }
 
@@ -36,11 +38,15 @@ void AddTo(Table& table, const v1::SessionStatus& session) {
   const auto reported = [&session](uint64_t count) {
     return session.has_client_queued() ? fmt::format("{}", count) : "-";
   };
+  const v1::PublishStats& publishes = session.publishes();
   table.Add(
       {session.session_id(), TerminalText(session.node_id()), StateText(session),
        fmt::format("{}", session.subscriptions()), fmt::format("{}", session.queued_messages()),
        BytesText(session.queued_bytes()), OldestText(session), fmt::format("{}", session.dropped()),
        reported(session.client_queued()), reported(session.client_dropped()),
+       session.has_publishes() ? fmt::format("{:.1f}", publishes.messages_per_s()) : "-",
+       session.has_publishes() ? BytesText(publishes.bytes()) : "-",
+       OrDash(publishes.last_refusal().error()),
        AgeText(session.age_ms()), TerminalText(session.client_id()),
        TerminalText(session.address())},
       session.slow());
@@ -95,6 +101,16 @@ std::string SessionText(const v1::SessionStatus& session, const Style& style) {
                         Plural(session.client_queued(), "message"),
                         session.client_dropped() > 0 ? style.Red(dropped) : dropped);
   }
+  if (const v1::PublishStats& stats = session.publishes(); session.has_publishes()) {
+    text += fmt::format("published       {}, {} ({:.1f}/s, {}/s)\n",
+                        Plural(stats.messages(), "message"), BytesText(stats.bytes()),
+                        stats.messages_per_s(), BytesText(static_cast<uint64_t>(stats.bytes_per_s())));
+    if (stats.has_last_refusal()) {
+      text += fmt::format("refused         {}, the last with {}\n",
+                          style.Red(Plural(stats.refused(), "message")),
+                          RefusalText(stats.last_refusal()));
+    }
+  }
   return text;
 }
 
@@ -128,6 +144,8 @@ std::string SessionJson(const v1::SessionStatus& session) {
   return json.TextOrNull("node", session.node_id())
       .OptionalNumber("client_queued", reported(session.client_queued()))
       .OptionalNumber("client_dropped", reported(session.client_dropped()))
+      .Bool("observer", session.observer())
+      .Raw("publishes", session.has_publishes() ? PublishStatsJson(session.publishes()) : "null")
       .Line();
 }
 

@@ -15,6 +15,7 @@
 #include "cli/session_report.h"
 #include "cli/subscriptions.h"
 #include "cli/text.h"
+#include "common/admin/session_order.h"
 
 namespace belfry::cli {
 
@@ -90,16 +91,27 @@ int RunSessions(const GlobalOptions& global, const SessionsCommand& command) {
   request.set_cluster(!command.local);
   request.set_client(command.client);
   v1::SessionStatus missing;
+  // One more than the limit shows that there are more.
+  SessionOrder order(command.limit ? *command.limit + 1 : SIZE_MAX,
+                     {command.order.value_or(SessionSort::kName)});
   const Status status =
       (*admin)->ListSessions(request, global.timeout, [&](const v1::SessionStatus& session) {
-        if (session.missing_nodes().empty()) return list.Add(session, SessionJson);
-        missing = session;
+        if (!session.missing_nodes().empty()) {
+          missing = session;
+        } else if (command.order) {
+          order.Add(session);
+        } else {
+          return list.Add(session, SessionJson);
+        }
         return true;
       });
+  for (const v1::SessionStatus& session : order.Take()) {
+    if (!list.Add(session, SessionJson)) break;
+  }
   if (!list.End()) return Fail(kCannotWrite);
   if (!status.ok()) return Fail(AdminProblem(status));
   if (!global.json && list.count() == 0) {
-    Remark(command.slow_only ? "# no slow sessions" : "# no sessions");
+    TellNone(command.slow_only ? "slow sessions" : "sessions", missing.missing_nodes().empty());
   }
   TellMissing("sessions", missing.missing_nodes());
   TellEvictions(**admin, command, global.timeout);

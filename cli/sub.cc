@@ -312,6 +312,7 @@ std::string SubRun::Missing() const {
 int SubRun::Run() {
   ClientOptions options = OptionsFor(global_);
   options.executor = executor_;
+  options.observer = command_.observe;
   options.on_state = [this](const StateChange& change) { OnState(change); };
   options.on_notice = [this](const Error& notice) { OnNotice(notice); };
   Error wrong;

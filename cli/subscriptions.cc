@@ -13,6 +13,7 @@
 #include "cli/json_writer.h"
 #include "cli/list_printer.h"
 #include "cli/printer.h"
+#include "cli/publisher_report.h"
 
 namespace belfry::cli {
 namespace {
@@ -59,7 +60,7 @@ int RunSubscriptions(const GlobalOptions& global, const SubscriptionsCommand& co
                                                     });
   if (!list.End()) return Fail(kCannotWrite);
   if (!status.ok()) return Fail(AdminProblem(status));
-  if (!global.json && list.count() == 0) Remark("# no subscriptions");
+  if (!global.json && list.count() == 0) TellNone("subscriptions", last.missing_nodes().empty());
   TellMissing("subscriptions", last.missing_nodes());
   return 0;
 }
@@ -71,6 +72,9 @@ int RunWhy(const GlobalOptions& global, const WhyCommand& command) {
   if (!explanation.ok()) return Fail(AdminProblem(explanation.status()));
   const Style style = Style::For(STDOUT_FILENO, global);
   std::string text;
+  for (const v1::PublisherStatus& publisher : explanation->refused_publishers()) {
+    if (!global.json) text += (text.empty() ? "" : "\n") + RefusedPublisherText(publisher, style);
+  }
   for (const v1::DeliveryVerdict& verdict : explanation->verdicts()) {
     if (!text.empty()) text += '\n';
     text += global.json ? DeliveryJson(command, verdict, *explanation)

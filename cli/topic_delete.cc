@@ -2,8 +2,8 @@
 //
 // belfry topic delete, of one topic or of all that match a filter.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -16,6 +16,7 @@
 #include "cli/question.h"
 #include "cli/text.h"
 #include "cli/topic_report.h"
+#include "common/admin/topic_size.h"
 #include "common/topic/group_topics.h"
 #include "common/topic/topic_pattern.h"
 
@@ -45,9 +46,15 @@ StatusOr<bool> SeesAll(Admin& admin, const TopicDeleteCommand& command, Duration
   return false;
 }
 
-// Those that have a log.
+// Adds the topic's logs, served or not, to `contents`.
+void AddContents(const v1::TopicStatus& topic, v1::TopicLog& contents) {
+  AddLog(topic.log(), contents);
+  AddLog(topic.unserved().log(), contents);
+}
+
+// Those that have a log, served or not.
 StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const TopicDeleteCommand& command,
-                                                Duration patience) {
+                                                Duration patience, v1::TopicLog& contents) {
   const StatusOr<bool> sees_all = SeesAll(admin, command, patience);
   if (!sees_all.ok()) return sees_all.status();
   const std::string& filter = command.topic;
@@ -57,7 +64,9 @@ StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const TopicDeleteC
       TopicsMatching(filter, command.glob), patience, [&](const v1::TopicStatus& status) {
         is_incomplete = is_incomplete || status.replay_incomplete();
         const bool is_meant = !IsOwnTopic(status.topic()) || IsOwnTopic(filter);
-        if (status.has_log() && is_meant) topics.push_back(status.topic());
+        if (!is_meant || (!status.has_log() && !status.has_unserved())) return true;
+        topics.push_back(status.topic());
+        AddContents(status, contents);
         return true;
       });
   if (!listed.ok()) return listed;
@@ -73,6 +82,29 @@ StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const TopicDeleteC
       "some shards did not list their topics, so nothing was deleted; check belfry status");
 }
 
+// "this deletes topic a with 3 messages, 17 B".
+std::string LossOfTopic(Admin& admin, const std::string& name, Duration patience) {
+  const auto topic = admin.GetTopic(name, /*cluster=*/true, patience);
+  std::string what = "this deletes topic " + TerminalText(name);
+  if (!topic.ok() || !topic->problem().empty()) return what + " and all of its stored messages";
+  v1::TopicLog contents;
+  AddContents(*topic, contents);
+  what += " with " + ContentsText(contents);
+  return topic->settings_from() == "run_time" ? what + ", and its settings" : what;
+}
+
+std::string LossOfTopics(const std::vector<std::string>& topics, const std::string& filter,
+                         const v1::TopicLog& contents) {
+  constexpr size_t kNamedMax = 5;
+  std::string names;
+  for (size_t i = 0; i < std::min(topics.size(), kNamedMax); ++i) {
+    names += (i == 0 ? "" : ", ") + TerminalText(topics[i]);
+  }
+  if (topics.size() > kNamedMax) names += fmt::format(" and {} more", topics.size() - kNamedMax);
+  return fmt::format("this deletes {} under {} ({}) with {}", Plural(topics.size(), "topic"),
+                     filter, names, ContentsText(contents));
+}
+
 std::string DeletedLine(const std::string& topic, const v1::DeleteTopicResponse& deleted,
                         bool json) {
   const v1::TopicLog& log = deleted.log();
@@ -83,6 +115,7 @@ std::string DeletedLine(const std::string& topic, const v1::DeleteTopicResponse&
   return line.Number("messages", log.head() - log.floor())
       .Number("bytes", log.bytes())
       .Number("values", log.values())
+      .Number("entry_bytes", log.entry_bytes())
       .Line();
 }
 
@@ -96,19 +129,19 @@ int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& comman
   auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
   const bool is_filter = command.wildcard || command.glob;
+  v1::TopicLog contents;
   const StatusOr<std::vector<std::string>> topics =
-      is_filter ? StoredTopics(**admin, command, global.timeout) : std::vector{command.topic};
+      is_filter ? StoredTopics(**admin, command, global.timeout, contents)
+                : std::vector{command.topic};
   if (!topics.ok()) return Fail(AdminProblem(topics.status()));
   const std::string shown = TerminalText(command.topic);
   if (topics->empty()) {
     Remark(fmt::format("# no stored topic matches {}", shown));
     return 0;
   }
-  const std::string what =
-      is_filter ? fmt::format("all topics that match {} ({} now) and their", shown, topics->size())
-                : fmt::format("topic {} and all of its", shown);
-  if (!command.yes && !Confirmed(fmt::format("Delete {} stored messages on {}?", what,
-                                             fmt::join(global.servers, " or ")))) {
+  if (!command.yes &&
+      !Confirmed(global, is_filter ? LossOfTopics(*topics, shown, contents)
+                                   : LossOfTopic(**admin, command.topic, global.timeout))) {
     return Fail("nothing was deleted; answer y to delete the topic");
   }
   uint64_t count = 0;
@@ -122,14 +155,12 @@ int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& comman
     if (!PrintBlock(DeletedLine(topic, *deleted, global.json))) return Fail(kCannotWrite);
     ++count;
     has_total = has_total || deleted->has_log();
-    total.set_head(total.head() + deleted->log().head() - deleted->log().floor());
-    total.set_bytes(total.bytes() + deleted->log().bytes());
-    total.set_values(total.values() + deleted->log().values());
+    AddLog(deleted->log(), total);
   }
   if (count != 0 && !global.json) {
     // The broker does not report the contents of a log that it retains without serving it.
-    const std::string contents = has_total ? " with " + ContentsText(total) : "";
-    Remark(fmt::format("# deleted {}{}", Plural(count, "topic"), contents));
+    const std::string with = has_total ? " with " + ContentsText(total) : "";
+    Remark(fmt::format("# deleted {}{}", Plural(count, "topic"), with));
   }
   return 0;
 }

@@ -10,6 +10,7 @@
 #include "cli/event_format.h"
 #include "cli/json_writer.h"
 #include "cli/text.h"
+#include "common/admin/topic_size.h"
 #include "common/quantity.h"
 
 namespace belfry::cli {
@@ -101,8 +102,10 @@ void AddTo(Table& table, const v1::TopicStatus& topic, int64_t now_unix_ms) {
              fmt::format("{}", topic.messages_in()),
              fmt::format("{:.1f}", topic.messages_in_per_s()), LastText(topic, now_unix_ms),
              kept ? TerminalText(log.epoch()) : "-", kept ? fmt::format("{}", log.floor()) : "-",
-             kept ? fmt::format("{}", log.head()) : "-", kept ? BytesText(log.bytes()) : "-",
-             TerminalText(topic.topic())});
+             kept ? fmt::format("{}", log.head()) : "-", 
+             kept || topic.has_unserved() ? BytesText(SizeOf(topic)) : "-",
+             TerminalText(topic.topic()) + (topic.has_unserved() ? " (log not served)" : "")},
+            topic.has_unserved());
 }
 
 std::string TopicText(const v1::TopicStatus& topic, int64_t now_unix_ms, const Style& style) {
@@ -120,8 +123,14 @@ std::string TopicText(const v1::TopicStatus& topic, int64_t now_unix_ms, const S
   text += fmt::format("replay       {}, {}\n", KeepsText(topic.settings()), SourceText(topic));
   if (topic.has_log()) text += fmt::format("log          {}\n", LogText(topic.log()));
   if (topic.settings().keys() != 0 && (topic.has_log() || topic.problem().empty())) {
-    text += fmt::format("entries      {} (at most {} keys)\n", topic.log().values(),
-                        topic.settings().keys());
+    text += fmt::format("entries      {} (at most {} keys), {}\n", topic.log().values(),
+                        topic.settings().keys(), BytesText(topic.log().entry_bytes()));
+  }
+  if (topic.has_unserved()) {
+    text += fmt::format(
+        "not served   {} on node {}, because the topic no longer has replay = \"disk\"; belfry "
+        "topic delete frees the space\n",
+        style.Yellow(ContentsText(topic.unserved().log())), TerminalText(topic.unserved().node_id()));
   }
   if (topic.log().readers() != 0) {
     text += fmt::format("readers      {}\n", ReadersText(topic.log()));
@@ -129,7 +138,8 @@ std::string TopicText(const v1::TopicStatus& topic, int64_t now_unix_ms, const S
   if (!topic.owner().empty()) {
     text += fmt::format("{}node {}{}\n", IsReplicated(topic) ? "leader       " : "owner        ",
                         TerminalText(topic.owner()),
-                        topic.has_log() || !topic.problem().empty() ? ""
+                        topic.has_log()            ? ""
+                        : !topic.problem().empty() ? (IsReplicated(topic) ? " (last known)" : "")
                         : IsReplicated(topic)
                             ? ", which has no log for this topic or is not responding"
                             : ", which has no log for this topic yet or is not responding");
@@ -189,10 +199,12 @@ std::string TopicJson(const v1::TopicStatus& topic) {
         .Number("floor", topic.log().floor())
         .Number("head", topic.log().head())
         .Number("bytes", topic.log().bytes())
-        .Number("values", topic.log().values());
+        .Number("values", topic.log().values())
+        .Number("entry_bytes", topic.log().entry_bytes());
   } else {
-    json.Null("epoch").Null("floor").Null("head").Null("bytes").Null("values");
+    json.Null("epoch").Null("floor").Null("head").Null("bytes").Null("values").Null("entry_bytes");
   }
+  json.Number("unserved_bytes", SizeOf(topic.unserved().log())).Number("total_bytes", SizeOf(topic));
   AddReaders(json, topic.log());
   return json.TextOrNull("problem", topic.problem())
       .TextOrNull("owner", topic.owner())
@@ -252,7 +264,7 @@ std::string RuleJson(const v1::TopicRuleStatus& rule) {
 
 std::string ContentsText(const v1::TopicLog& log) {
   return fmt::format("{}, {}{}", Plural(log.head() - log.floor(), "message"),
-                     BytesText(log.bytes()),
+                     BytesText(SizeOf(log)),
                      log.values() == 0 ? "" : ", " + Plural(log.values(), "key"));
 }
 

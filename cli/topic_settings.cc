@@ -114,7 +114,7 @@ int RunTopicSet(const GlobalOptions& global, TopicSetCommand command) {
       Fail(fmt::format("{}, but there is no terminal to confirm on; add --yes", what));
       return kCannotAsk;
     }
-    if (!Confirmed(fmt::format("belfry: {}. Continue?", what))) {
+    if (!Confirmed(global, what)) {
       return Fail("nothing was changed; answer y to confirm");
     }
     command.yes = true;

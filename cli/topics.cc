@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,8 +13,11 @@
 #include "cli/cluster_report.h"
 #include "cli/commands.h"
 #include "cli/delivery_report.h"
+#include "cli/json_writer.h"
 #include "cli/list_printer.h"
 #include "cli/printer.h"
+#include "cli/publisher_report.h"
+#include "cli/publishers.h"
 #include "cli/subscriptions.h"
 #include "cli/text.h"
 #include "cli/prefix_report.h"
@@ -55,6 +59,20 @@ void TellAbsentNodes(Admin& admin, Duration patience, const v1::TopicStatus& mis
                   TerminalText(fmt::format("{}", fmt::join(absent, ", ")))));
 }
 
+using Publishers = std::vector<v1::PublisherStatus>;
+
+// Returns nullopt if they are not counted. That takes a second, so it is done only for a busy topic.
+std::optional<Publishers> BusiestPublishers(Admin& admin, const v1::TopicStatus& topic,
+                                            Duration patience) {
+  constexpr double kBusyPerSecond = 10;
+  constexpr int kShownMax = 5;
+  if (topic.messages_in_per_s() < kBusyPerSecond) return std::nullopt;
+  const auto counted = CountPublishers(admin, {.topic = topic.topic(), .client = ""}, patience);
+  if (!counted.ok()) return std::nullopt;
+  const auto& all = counted->publishers();
+  return Publishers(all.begin(), all.begin() + std::min(all.size(), kShownMax));
+}
+
 }  // namespace
 
 int RunTopics(const GlobalOptions& global, const TopicsCommand& command) {
@@ -92,9 +110,11 @@ int RunTopics(const GlobalOptions& global, const TopicsCommand& command) {
   if (!list.End()) return Fail(kCannotWrite);
   if (!status.ok()) return Fail(AdminProblem(status));
   if (!global.json && list.count() == 0 && !missing.replay_incomplete()) {
-    Remark(command.filter.empty()
-               ? "# no topics"
-               : "# no topics match this filter; belfry topics lists all topics");
+    const bool is_complete = missing.missing_nodes().empty();
+    TellNone(command.filter.empty() ? "topics"
+             : is_complete          ? "topics match this filter; belfry topics lists all topics"
+                                    : "topics match this filter",
+             is_complete);
   }
   if (incomplete) WarnOfIncomplete();
   if (!command.local) TellAbsentNodes(**admin, global.timeout, missing);
@@ -112,9 +132,16 @@ int RunTopicShow(const GlobalOptions& global, const TopicShowCommand& command) {
   Table table(SubscriptionColumns(), style);
   for (const v1::SubscriptionStatus& one : subscribers.list) AddTo(table, one);
   if (table.rows() != 0) text += fmt::format("\n{}\n", fmt::join(table.Take(), "\n"));
-  if (!PrintBlock(global.json ? subscribers.AddedTo(TopicJson(*topic), "subscriptions") : text)) {
-    return Fail(kCannotWrite);
-  }
+  const auto busiest = BusiestPublishers(**admin, *topic, global.timeout);
+  Table publishers(PublisherColumns(), style);
+  for (const v1::PublisherStatus& one : busiest.value_or(Publishers())) AddTo(publishers, one);
+  if (publishers.rows() != 0) text += fmt::format("\n{}\n", fmt::join(publishers.Take(), "\n"));
+  const std::string json =
+      JsonObject()
+          .Fields(subscribers.AddedTo(TopicJson(*topic), "subscriptions"))
+          .Raw("publishers", busiest ? JsonArray(*busiest, PublisherJson) : "null")
+          .Line();
+  if (!PrintBlock(global.json ? json : text)) return Fail(kCannotWrite);
   subscribers.TellRest("belfry subscriptions " + TerminalText(command.topic));
   if (topic->incomplete() && !global.json) WarnOfIncomplete();
   for (const v1::MissingNode& node : topic->missing_nodes()) TellNotCounted(node);
@@ -133,7 +160,10 @@ int RunRules(const GlobalOptions& global, const RulesCommand& command) {
   });
   if (!list.End()) return Fail(kCannotWrite);
   if (!status.ok()) return Fail(AdminProblem(status));
-  if (!global.json && list.count() == 0) Remark("# no rules, so all topics are live");
+  if (!global.json && list.count() == 0) {
+    const bool is_complete = last.missing_nodes().empty();
+    TellNone(is_complete ? "rules, so all topics are live" : "rules", is_complete);
+  }
   TellMissing("changes that were made only", last.missing_nodes());
   return 0;
 }

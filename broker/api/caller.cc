@@ -14,6 +14,13 @@ void Caller::Become(Login login) {
   guard_ = rights::Guard(std::move(login));
   user_ = guard_.access()->user();
   broad_login_ = nullptr;
+  tally_ = nullptr;
+}
+
+void Caller::Name(std::string_view client_id) {
+  if (session_id_ != 0) return;
+  client_id_ = client_id;
+  tally_ = nullptr;
 }
 
 const Caller::Login& Caller::broad_login() {
@@ -32,6 +39,11 @@ std::unique_ptr<core::Session> Caller::Open(core::SessionSink& sink, core::Sessi
   options.address = address_;
   if (options.login == nullptr) options.login = login();
   std::unique_ptr<core::Session> session = broker_.Open(sink, std::move(options), refused);
+  if (session != nullptr) {
+    Name(session->client_id());
+    session_id_ = session->id();
+    tally_ = nullptr;
+  }
   // Only now has an older connection of this client given its place up.
   if (session == nullptr || TakePlace()) return session;
   *refused = ErrorCode::kRateLimited;

@@ -39,7 +39,9 @@ class Caller {
   const Login& broad_login();
   rights::Guard& guard() { return guard_; }
   bool token_ended() const { return guard_.Ended(broker_.clock()); }
-  core::Publisher publisher() { return {user_, guard_}; }
+  core::Publisher publisher() { return {user_, guard_, &tally()}; }
+  // Sets the name under which operators see the publishes of a caller without a session.
+  void Name(std::string_view client_id);
 
   // Takes a slot in the user's connection limit, unless the caller has one. Returns false if the
   // user is at the limit.
@@ -65,10 +67,20 @@ class Caller {
   void Cut(std::string_view client_id, ErrorCode reason, std::string_view why = {});
 
  private:
+  core::PublisherTally& tally() {
+    if (tally_ == nullptr) tally_ = broker_.OpenTally({session_id_, client_id_, user_, address_});
+    return *tally_;
+  }
+
   const Context& context_;
   core::Broker& broker_;
   const std::string address_;
   std::string user_;
+  std::string client_id_;
+  // Of the last session that Open has made, or 0.
+  core::SessionId session_id_ = 0;
+  // Null until the next publish.
+  std::shared_ptr<core::PublisherTally> tally_;
   rights::Guard guard_;
   Login broad_login_;
   rights::Share place_{rights::Limit::kConnections};

@@ -10,7 +10,7 @@ belfry_library(belfry_core
           replay/replay_lane_checkpoints.cc replay/replay_lane_cursors.cc replay/replay_lane_losses.cc
           replay/far_reader.cc replay/last_messages.cc replay/late_records.cc replay/read_gate.cc replay/replay_lanes.cc
           publishing/append_waiter.cc publishing/catalog_cache.cc publishing/identity_headers.cc publishing/ingress.cc
-          publishing/publish.cc publishing/topic_ledger.cc
+          publishing/publish.cc publishing/publisher_ledger.cc publishing/topic_ledger.cc
           session/leftovers.cc session/live_lane.cc session/memory_shedding.cc session/sent_frames.cc session/session.cc
           session/session_connections.cc session/session_publishes.cc session/session_replay.cc session/sessions.cc
           session/move_in.cc session/move_out.cc session/outgoing_moves.cc session/standbys.cc session/topic_shares.cc

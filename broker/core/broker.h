@@ -74,6 +74,10 @@ class Broker {
   void SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure = 0) {
     ingress_.SendAppends(waiter, producer_id, tenure);
   }
+  // See PublisherLedger::Open.
+  std::shared_ptr<PublisherTally> OpenTally(PublisherName name) {
+    return ingress_.OpenTally(std::move(name));
+  }
   // Who waits for outcomes of logs, until it says that it does not any more.
   uint64_t AddWaiter(AppendWaiter& waiter) { return ingress_.AddWaiter(waiter); }
   void RemoveWaiter(uint64_t waiter) { ingress_.RemoveWaiter(waiter); }
@@ -206,6 +210,11 @@ class Broker {
   const Departures& departures() const { return sessions_.host().departures; }
   const Fanout& fanout() const { return router_.fanout(); }
   const TopicLedger& topics() { return ingress_.topics(); }
+  const PublisherLedger& publishers() const { return ingress_.publishers(); }
+  // See PublisherLedger::Watch.
+  const PublisherLedger::WatchedTopic& WatchPublishers(std::string_view topic) {
+    return ingress_.WatchPublishers(topic);
+  }
   using Readers = ReplayLanes::Readers;
   Readers ReadersOf(std::string_view topic) const { return replay_lanes_.ReadersOf(topic); }
 

@@ -126,7 +126,8 @@ void CommitDispatcher::Take(Commit& commit, std::vector<Way>& ways) const {
                                                    .stored = commit.stored,
                                                    .subscribers = match.subscribers,
                                                    .nodes = match.nodes,
-                                                   .parts = std::move(settled.parts)});
+                                                   .parts = std::move(settled.parts),
+                                                   .topic = commit.topic});
   }
 }
 

@@ -206,6 +206,7 @@ Application::~Application() {
   AwaitReactors();
   // They use the logs of groups.
   stores_.StopBackups();
+  if (unserved_) unserved_->Stop();
   if (cluster_ != nullptr) cluster_->Stop();
   // The mesh asks the stores no more.
   AwaitReactors();
@@ -544,6 +545,15 @@ void Application::FillServices() {
   services_.store = [this] { return stores_.Totals(); };
   services_.measure_disk = [this](auto done) { stores_.MeasureDisk(std::move(done)); };
   services_.topics = &stores_.catalog();
+  const auto led_stores = [this] {
+    std::vector<frontend::admin::UnservedLogs::Store> stores;
+    for (uint32_t shard = 1; cluster_ != nullptr && shard <= replicas::ShardMap::kGroups; ++shard) {
+      const auto factor = static_cast<uint32_t>(replicas::ShardMap::ReplicasOf(shard));
+      if (auto led = cluster_->LedLog(shard)) stores.push_back({std::move(led), factor});
+    }
+    return stores;
+  };
+  services_.unserved = &unserved_.emplace(config_.node.id, stores_.catalog(), led_stores, clock_);
   services_.logs = &stores_.catalog();
   services_.overview = &overview_;
   services_.cluster_overview = &cluster_overview_;

@@ -35,6 +35,7 @@
 #include "broker/daemon/watchdog.h"
 #include "broker/daemon/web_listener.h"
 #include "broker/frontend/admin/overview_board.h"
+#include "broker/frontend/admin/unserved_logs.h"
 #include "broker/frontend/console/console_api.h"
 #include "broker/frontend/grpc/service_context.h"
 #include "broker/frontend/http/http_server.h"
@@ -139,6 +140,7 @@ class Application {
   Watchdog watchdog_;
   api::Context shared_{logins_.authenticator(), log_, clock_};
   frontend::grpc::ServiceContext services_{shared_};
+  std::optional<frontend::admin::UnservedLogs> unserved_;
   frontend::admin::OverviewBoard overview_;
   frontend::admin::OverviewBoard cluster_overview_;
   std::unique_ptr<groups::GroupHost> groups_;

@@ -36,10 +36,15 @@ v1::NodeDiskUse MeasureDataDir(const std::string& data_dir) {
   v1::NodeDiskUse use;
   use.set_data_dir(data_dir);
   std::error_code error;
-  // A node without persistent topics has none.
-  if (!fs::exists(data_dir, error) && !error) return use;
-  const fs::space_info space = fs::space(data_dir, error);
+  // A node without persistent topics has no data directory: report the disk that would hold it.
+  const fs::path wanted = fs::absolute(data_dir, error);
+  fs::path existing = wanted;
+  while (existing.has_relative_path() && !fs::exists(existing, error) && !error) {
+    existing = existing.parent_path();
+  }
+  const fs::space_info space = fs::space(existing, error);
   if (!error) use.set_free_bytes(space.available);
+  if (existing != wanted) return use;
   // A backup in progress has hard links to the store's files.
   std::set<ino_t> counted;
   for (fs::recursive_directory_iterator entry(data_dir,

@@ -58,7 +58,7 @@ Dispatcher::Dispatcher(Mailboxes& mailboxes, Progress& progress, const v1::Group
       budget_(budget == nullptr ? own_budget_ : *budget),
       next_id_(first_id - first_id % kReceiptsPerTask + kReceiptsPerTask) {}
 
-Dispatcher::~Dispatcher() { budget_.used -= bytes_ + kTaskBytes * by_id_.size(); }
+Dispatcher::~Dispatcher() { budget_.used -= bytes_ + failure_bytes_ + kTaskBytes * by_id_.size(); }
 
 void Dispatcher::SetWallClock(Instant now, int64_t unix_us) {
   wall_origin_ = now - std::chrono::microseconds(unix_us);
@@ -93,8 +93,7 @@ void Dispatcher::Add(Ref<const core::Record> record, Instant now, Source source)
     const int64_t now_ms = static_cast<int64_t>(ToMilliseconds(now - wall_origin_));
     if (due_ms > now_ms) {
       const auto left = std::min<uint64_t>(due_ms - now_ms, ToMilliseconds(kBackoffMax));
-      due_.emplace(now + std::chrono::milliseconds(left), task.id);
-      task.backs_off = true;
+      BackOff(task, now + std::chrono::milliseconds(left));
     }
   }
   task.queue = task.backs_off ? &delayed_ : &ready_;
@@ -188,6 +187,7 @@ void Dispatcher::Finish(TaskRef task) {
   budget_.used -= record->memory_bytes() + kTaskBytes;
   task->queue->bytes -= record->memory_bytes();
   by_id_.erase(task->id);
+  if (task->failure) SetFailure(*task, nullptr);
   if (task->inherited_receipt != 0) inherited_.erase(task->inherited_receipt);
   task->queue->tasks.erase(task);
   if (!was_behind) ReleaseKey(*record);
@@ -255,12 +255,15 @@ void Dispatcher::DropGone(Instant before, const WhyGone& why_gone) {
 // ---- failures
 
 void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instant now) {
-  if (Worker* const worker = task->queue->worker) ++worker->failed;
+  Worker* const worker = task->queue->worker;
+  if (worker != nullptr) ++worker->failed;
   totals_.set_failed(totals_.failed() + 1);
   const core::Record& record = *task->record;
   if (!record.has_position()) {
     return how == Failure::kReported ? Finish(task) : LoseLive(task, core::GapCause::kReconnect);
   }
+  SetFailure(*task, std::make_unique<LastFailure>(std::string(ShortenReason(reason)),
+                                                  worker == nullptr ? "" : worker->name));
   const bool no_result = how != Failure::kReported;
   if (no_result && task->prefetched && IsLastAttempt(*task) &&
       !Mutated(Mutant::kSuspectsPrefetched)) {
@@ -273,7 +276,6 @@ void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instan
   if (Mutated(Mutant::kKeyReleasedOnFailure)) ReleaseKey(record);
   if (tries != 0 && failed >= tries) {
     progress_.OnFailed(task->topic(), record.position(), failed);
-    task->reason = ShortenReason(reason);
     if (Mutated(Mutant::kDoneBeforeDeadLetter)) progress_.OnDone(task->topic(), record.position());
     return Move(task, dead_letters_);
   }
@@ -286,17 +288,37 @@ void Dispatcher::Fail(TaskRef task, Failure how, std::string_view reason, Instan
   const Instant due = now + std::min(pause, kBackoffMax);
   const auto due_ms = static_cast<int64_t>(ToMilliseconds(due - wall_origin_));
   progress_.OnFailed(task->topic(), record.position(), failed, pause.count() == 0 ? 0 : due_ms);
-  due_.emplace(due, task->id);
-  task->backs_off = true;
+  BackOff(*task, due);
   Move(task, delayed_);
+}
+
+void Dispatcher::SetFailure(Task& task, std::unique_ptr<const LastFailure> failure) {
+  const size_t change =
+      (failure ? failure->bytes() : 0) - (task.failure ? task.failure->bytes() : 0);
+  failure_bytes_ += change;
+  budget_.used += change;
+  task.failure = std::move(failure);
+}
+
+void Dispatcher::BackOff(Task& task, Instant due) {
+  due_.emplace(due, task.id);
+  task.due = due;
+  task.backs_off = true;
+}
+
+void Dispatcher::EndBackoff(Task& task) {
+  if (!std::exchange(task.backs_off, false)) return;
+  auto entry = due_.lower_bound(task.due);
+  while (entry->second != task.id) ++entry;
+  due_.erase(entry);
 }
 
 std::vector<Dispatcher::DeadLetter> Dispatcher::DeadLetters() const {
   std::vector<DeadLetter> letters;
   size_t bytes = 0;
   for (const Task& task : dead_letters_.tasks) {
-    letters.push_back(
-        {task.id, task.record, task.failed_attempts, task.reason, task.source != Source::kTopics});
+    letters.push_back({task.id, task.record, task.failed_attempts, task.failure->reason,
+                       task.source != Source::kTopics});
     bytes += task.record->memory_bytes();
     if (bytes >= kReadyBytesMax) break;
   }
@@ -342,10 +364,12 @@ void Dispatcher::Describe(Instant now, int64_t now_unix_us, v1::GroupStatus& sta
   uint64_t retrying = 0;
   for (const auto& [id, task] : by_id_) {
     oldest = std::min(oldest, task->record->time_unix_us());
-    if (task->failed_attempts != 0 && task->queue->worker == nullptr) ++retrying;
+    const bool is_alive = task->queue != &dead_letters_;
+    if (is_alive && task->failed_attempts != 0 && task->queue->worker == nullptr) ++retrying;
+    if (is_alive && task->is_stuck()) status.set_stuck(status.stuck() + 1);
     if (task->source != Source::kTopics) status.set_dead_retrying(status.dead_retrying() + 1);
   }
-  status.set_retrying(retrying - dead_letters_.tasks.size());
+  status.set_retrying(retrying);
   status.set_oldest_ms(static_cast<uint64_t>(now_unix_us - oldest) / 1000);
   std::vector<v1::WorkerStatus> shown;
   for (const auto& [mailbox, worker] : workers_) {

@@ -18,7 +18,8 @@
 //
 // Gaps are delivered at least once too, one batch at a time (dispatcher_gaps.cc).
 // Attempts in flight pass from one dispatcher to the next (dispatcher_attempts.cc), and so do
-// live messages in a planned move (dispatcher_cargo.cc).
+// live messages in a planned move (dispatcher_cargo.cc). Operators list and change single messages
+// (dispatcher_pending.cc).
 //
 // Threads: Confined to the group's reactor. The dispatcher reads no clock and does no I/O.
 // Ownership: the constructor's arguments outlive the dispatcher.
@@ -31,6 +32,7 @@
 #include <limits>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -43,6 +45,7 @@
 #include "broker/core/message/record.h"
 #include "broker/groups/progress.h"
 #include "common/clock.h"
+#include "common/status.h"
 
 namespace belfry::groups {
 
@@ -136,6 +139,14 @@ class Dispatcher {
   std::vector<DeadLetter> DeadLetters() const;
   void OnDeadLetterStored(uint64_t id);
 
+  // Lists messages in the order that Admin.ListPendingMessages describes.
+  v1::PendingMessages ListPending(const v1::ListPendingMessagesRequest& request, Instant now) const;
+  // Ends a message's backoff. Errors: FAILED_PRECONDITION if it cannot be delivered next.
+  Status Redeliver(const v1::PendingMessageId& id);
+  // Makes a message a dead letter, whatever its state. Returns its DeadLetter::id.
+  StatusOr<uint64_t> GiveUp(const v1::PendingMessageId& id);
+  bool Holds(uint64_t id) const { return by_id_.contains(id); }
+
   // messages() counts all unacknowledged messages held here, and open() those in flight.
   size_t messages() const { return by_id_.size(); }
   size_t open() const;
@@ -162,6 +173,12 @@ class Dispatcher {
 
   struct Worker;
   struct Queue;
+  struct LastFailure {
+    std::string reason;
+    std::string worker;
+
+    size_t bytes() const { return sizeof(LastFailure) + reason.size() + worker.size(); }
+  };
   // An unacknowledged message and its delivery state.
   struct Task {
     uint64_t id = 0;
@@ -190,9 +207,13 @@ class Dispatcher {
     Instant extended_until{};
     // Since when the worker's inventories have lacked the attempt in flight.
     std::optional<Instant> unlisted_since{};
-    // Why the last attempt failed. Set when the task becomes a dead letter.
-    std::string reason{};
+    // The end of the backoff, while `backs_off`.
+    Instant due{};
+    // Null if no attempt has failed under this dispatcher.
+    std::unique_ptr<const LastFailure> failure{};
 
+    // Whether operators are told of the message. One or two failures are ordinary.
+    bool is_stuck() const { return failed_attempts >= 3; }
     // Returns the name under which Progress tracks the message.
     std::string_view topic() const {
       if (source == Source::kPickedLetters) return kPickedTopic;
@@ -209,7 +230,7 @@ class Dispatcher {
   // The ordering state of one topic and message key, when order_by_key is on.
   struct Key {
     // Number of the key's messages that are not in `behind`. Exceeds 1 only just after ordering was
-    // turned on.
+    // turned on, or while an operator's dead letter is being stored.
     uint32_t under_way = 0;
     // Messages that wait for an earlier message with this key, sorted by id.
     Queue behind{};
@@ -304,6 +325,12 @@ class Dispatcher {
   // Ends the attempt in flight. A stored message is redelivered or dead-lettered; a live message is
   // dropped.
   void Fail(TaskRef task, Failure how, std::string_view reason, Instant now);
+  // Replaces or, with null, clears the task's last failure.
+  void SetFailure(Task& task, std::unique_ptr<const LastFailure> failure);
+  void BackOff(Task& task, Instant due);
+  void EndBackoff(Task& task);
+  StatusOr<TaskRef> FindPending(const v1::PendingMessageId& id);
+  std::string_view StateOf(const Task& task) const;
   // Drops a live message, and reports a gap unless the message is a request.
   void LoseLive(TaskRef task, core::GapCause cause);
   bool IsWaiting(const Task& task, Instant before) const;
@@ -382,6 +409,7 @@ class Dispatcher {
 
   absl::flat_hash_map<uint64_t, TaskRef> by_id_;
   size_t bytes_ = 0;
+  size_t failure_bytes_ = 0;
   Queue ready_;
   Queue suspects_;
   Queue delayed_;

@@ -33,6 +33,8 @@ constexpr Duration kWakingMax = std::chrono::milliseconds(500);
 // ticks.
 constexpr size_t kIdleBytesMax = 64 << 10;
 constexpr uint64_t kIdleCheckTicks = 5;
+// Long enough for an operator who has been alerted to look.
+constexpr Duration kLossIsRecentFor = std::chrono::hours(1);
 
 bool ChangesGroup(v1::GroupRequest::Kind kind) { return kind > v1::GroupRequest::KIND_SHOW; }
 
@@ -231,6 +233,7 @@ void Group::HandleOperator(const v1::GroupRequest& request) {
     };
     return AfterListing(request, {FilterKind::kWildcard, store_.group().filter()}, replay);
   }
+  if (request.kind() >= Request::KIND_REDELIVER && !is_repeated) return ChangeMessage(request);
   if (request.kind() >= Request::KIND_RETRY && !is_repeated) {
     const std::string& topic = store_.group().settings().dead_letter();
     return AfterListing(request, {FilterKind::kLiteral, topic},
@@ -249,6 +252,27 @@ void Group::HandleOperator(const v1::GroupRequest& request) {
       if (reader_) reader_->SkipDamaged();
     }
   }
+  AwaitSave(request);
+}
+
+void Group::ChangeMessage(const v1::GroupRequest& request) {
+  // A group that has just been loaded has yet to read the message. The sender repeats its request.
+  const bool is_reading = reader_ && reader_->Behind(1) != 0 && dispatcher_->messages() == 0;
+  if (phase_ != Phase::kRunning || !has_begun() || is_reading) return;
+  const v1::PendingMessageId& id = request.message();
+  const bool redelivers = request.kind() == v1::GroupRequest::KIND_REDELIVER;
+  const StatusOr<uint64_t> letter = redelivers ? uint64_t{0} : dispatcher_->GiveUp(id);
+  const Status status = redelivers ? dispatcher_->Redeliver(id) : letter.status();
+  if (!status.ok()) {
+    return SendError(broker(), request.mailbox(), ErrorCode::kConditionFailed,
+                     "nothing was changed, because " + MessageOf(status));
+  }
+  context_.log.Info(redelivers ? "consumer group redelivers a message"
+                               : "consumer group moves a message to its dead letters",
+                    {{"group", name_}, {"topic", id.topic()}, {"offset", id.offset()}});
+  changed_for_ = request.mailbox();
+  letters_changed_.reset();
+  given_up_ = *letter;
   AwaitSave(request);
 }
 
@@ -287,6 +311,9 @@ void Group::AwaitSave(const v1::GroupRequest& request) {
     confirmations_.push_back({request.mailbox(), request.kind(), store_.version(),
                               request.list_letters(),
                               is_join ? Instant() : broker().now() + kCountingMax});
+    if (request.has_list_pending()) confirmations_.back().lists_pending = request.list_pending();
+    if (request.kind() == v1::GroupRequest::KIND_DEAD_LETTER)
+      confirmations_.back().dying = given_up_;
   }
 }
 
@@ -381,6 +408,12 @@ void Group::Confirm() {
   bool is_unsaved = false;
   std::erase_if(confirmations_, [&](const Confirmation& waiting) {
     if (waiting_letters_.busy() && broker().now() < waiting.counts_until) return false;
+    if (waiting.dying != 0 && dispatcher_->Holds(waiting.dying)) {
+      if (dead_letter_error_.empty()) return false;
+      SendError(broker(), waiting.mailbox, ErrorCode::kGroupUnavailable,
+                dead_letter_error_ + "; the group keeps trying");
+      return true;
+    }
     const bool is_join = waiting.kind == v1::GroupRequest::KIND_JOIN;
     const bool is_saved = store_.saved_version() >= waiting.version;
     const bool is_stuck = !store_.error().empty() || (!has_begun() && !problem.empty());
@@ -398,7 +431,13 @@ void Group::Confirm() {
         lag_history_.Report(broker().now(), *reply.mutable_status());
       }
       if (waiting.lists_letters) waiting_letters_.Describe(reply);
+      if (waiting.lists_pending) {
+        *reply.mutable_pending() = dispatcher_->ListPending(*waiting.lists_pending, broker().now());
+        const uint64_t lag = reply.status().lag();
+        reply.mutable_pending()->set_unread(lag - std::min<uint64_t>(lag, dispatcher_->messages()));
+      }
       reply.set_knows_letters(!is_join);
+      reply.set_knows_pending(!is_join);
       if (waiting.kind >= v1::GroupRequest::KIND_RETRY && waiting.mailbox == changed_for_ &&
           letters_changed_) {
         reply.mutable_status()->set_letters_changed(*letters_changed_);
@@ -658,6 +697,8 @@ std::optional<v1::GroupStatus> Group::Describe() const {
   dispatcher_->Describe(broker().now(), broker().WallUnixMicros(), status);
   if (!dispatcher_->in_use()) status.set_unused_ms(ToMilliseconds(unused_));
   status.set_problem(Problem());
+  const std::chrono::microseconds since_loss(broker().WallUnixMicros() - last_loss_unix_us_);
+  status.set_recent_loss(store_.progress().has_gaps() || since_loss < kLossIsRecentFor);
   return status;
 }
 

@@ -105,6 +105,9 @@ class Group final : public std::enable_shared_from_this<Group>,
     bool lists_letters;
     // Until this time, the reply also waits for the count of waiting dead letters.
     Instant counts_until;
+    std::optional<v1::ListPendingMessagesRequest> lists_pending{};
+    // The reply also waits until the message with this DeadLetter::id is stored; 0: none.
+    uint64_t dying = 0;
   };
 
   bool IsConnected(const std::string& mailbox) override;
@@ -119,6 +122,8 @@ class Group final : public std::enable_shared_from_this<Group>,
   void Handle(const v1::GroupRequest& request);
   void HandleWorker(const v1::GroupRequest& request);
   void HandleOperator(const v1::GroupRequest& request);
+  // Redelivers a pending message, or makes it a dead letter.
+  void ChangeMessage(const v1::GroupRequest& request);
   // Retries or discards dead letters. `letters` is the listing of the dead-letter topic.
   void ChangeLetters(const v1::GroupRequest& request, const core::ReplayCatalog::Listing& letters);
   // Lists the logs that match `filter`, for a change that must happen now or not at all. Calls
@@ -186,10 +191,12 @@ class Group final : public std::enable_shared_from_this<Group>,
   // The node to which the reader moves or has moved; empty: it stays.
   std::string reader_target_;
   std::vector<Confirmation> confirmations_;
-  // The mailbox of the last replay, retry or discard, to recognize a repeat of that request, and
-  // the number of dead letters that the last retry or discard affected.
+  // The mailbox of the last change of messages, to recognize a repeat of that request, and the
+  // number of dead letters that the last retry or discard affected.
   std::string changed_for_;
   std::optional<uint64_t> letters_changed_;
+  // The DeadLetter::id of the last message that an operator has given up.
+  uint64_t given_up_ = 0;
   // True while AfterListing waits for its listing.
   bool listing_ = false;
   // True if the group had no workers at the last step.

@@ -55,6 +55,7 @@ class GroupStore final : private core::History::Reader {
   const std::string& error() const { return error_; }
   const v1::StoredGroup& group() const { return group_; }
   Progress& progress() { return progress_; }
+  const Progress& progress() const { return progress_; }
 
   // Returns the definition for the caller to modify, and increments version(). The change is stored
   // once saved_version() reaches that version.

@@ -20,7 +20,7 @@ namespace belfry::groups {
 // Returns true if the request creates its group when the group does not exist.
 inline bool MayCreate(const v1::GroupRequest& request) {
   return !request.filter().empty() && request.kind() != v1::GroupRequest::KIND_LEAVE &&
-         request.kind() != v1::GroupRequest::KIND_ACKNOWLEDGE;
+         request.kind() != v1::GroupRequest::KIND_ACKNOWLEDGE && !request.has_list_pending();
 }
 
 class GroupTopicRules {

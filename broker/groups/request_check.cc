@@ -28,6 +28,11 @@ Status Validate(const v1::GroupRequest& request) {
     return InvalidArgument(
         "only a retry or discard of single dead letters names them, and it names 1 to 1,000");
   }
+  const bool names_message = request.kind() >= Request::KIND_REDELIVER;
+  if (names_message == request.message().topic().empty() ||
+      (request.has_list_pending() && request.kind() != Request::KIND_SHOW)) {
+    return InvalidArgument("only a change of a pending message names one, by topic and offset");
+  }
   // Without a filter, the read permission could not be checked.
   const bool takes_messages = request.kind() < Request::KIND_ACKNOWLEDGE;
   if (takes_messages || !request.filter().empty()) {
@@ -47,7 +52,7 @@ Right PermissionForStateTopic(v1::GroupRequest::Kind kind) {
 bool NeedsStoredFilter(const v1::GroupRequest& request, rights::Guard* guard) {
   constexpr FilterView kAll = {FilterKind::kWildcard, ">"};
   const bool touches_messages =
-      request.kind() == v1::GroupRequest::KIND_ACKNOWLEDGE ||
+      request.kind() == v1::GroupRequest::KIND_ACKNOWLEDGE || request.has_list_pending() ||
       (request.kind() == v1::GroupRequest::KIND_SET && request.settings().has_dead_letter());
   return touches_messages && request.filter().empty() && guard != nullptr &&
          !(guard->Shows(Right::kSubscribe, kAll) && guard->Shows(Right::kRead, kAll));

@@ -536,9 +536,12 @@ void ClusterHost::AddProblems(std::vector<std::string>& reasons) const {
       reasons.push_back(fmt::format("node {}: {}", peer.node_id, peer.problem));
     }
     if (peer.up() || peer.left()) continue;
+    std::string_view problem = peer.problem;
+    if (problem.starts_with(peer.peer_address + ": "))
+      problem.remove_prefix(peer.peer_address.size() + 2);
     reasons.push_back(fmt::format("no link to node {}{}{}{}{}", peer.node_id,
                                   peer.peer_address.empty() ? "" : " at ", peer.peer_address,
-                                  peer.problem.empty() ? "" : ": ", peer.problem));
+                                  problem.empty() ? "" : ": ", problem));
   }
   reasons.insert(reasons.end(), now->log_problems.begin(), now->log_problems.end());
   reasons.insert(reasons.end(), now->clock_problems.begin(), now->clock_problems.end());

@@ -217,6 +217,12 @@ std::vector<DiskKeeper::Trimmed> DiskKeeper::TrimTopics(int64_t now_us, size_t& 
       due_.Wait(topic, now_us + 1);
       continue;
     }
+    if (settings && topic->value_sizes.TakeSampleDue()) {
+      if (const auto mean = MeanValueRowBytes(store_, topic->id(), topic->handle->head())) {
+        topic->value_sizes.SetMean(*mean);
+        topic->handle->SetValueBytes(topic->value_sizes.bytes());
+      }
+    }
     Trimmed one;
     if (settings && TrimTopic(topic, *settings, now_us, &one)) trimmed.push_back(std::move(one));
     empty_.AddIfEmpty(topic);

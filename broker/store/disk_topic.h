@@ -17,6 +17,7 @@
 #include "broker/store/due_topics.h"
 #include "broker/store/store_format.h"
 #include "broker/store/topic_table.h"
+#include "broker/store/value_sizes.h"
 #include "common/mutex.h"
 #include "common/ref_counted.h"
 
@@ -71,6 +72,7 @@ struct DiskTopic final : RefCounted {
   // Bytes of the topic up to handle->head(), and before the batch in which the floor stands.
   std::atomic<uint64_t> bytes_committed{0};
   std::atomic<uint64_t> floor_bytes{0};
+  ValueSizes value_sizes;
 
   // Of the keeper: whether it has looked for what was removed before the start; up to here batches
   // were removed from the disk; when the batch with the floor was written, 0 until that is looked
@@ -106,9 +108,11 @@ class ChangedTopics {
   }
 
   // The topic may have more or fewer values now.
-  void CountValues(const DiskTopic& topic) {
+  void CountValues(DiskTopic& topic) {
     values_ += topic.end.values - topic.handle->values();
     topic.handle->SetValues(topic.end.values);
+    topic.value_sizes.Count(topic.end.values);
+    topic.handle->SetValueBytes(topic.end.values == 0 ? 0 : topic.value_sizes.bytes());
   }
   // Of all topics.
   uint64_t values() const { return values_; }

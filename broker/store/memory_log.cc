@@ -278,6 +278,7 @@ void MemoryLog::CountValues(const Topic& topic) {
   const uint64_t count = topic.values == nullptr ? 0 : topic.values->count();
   stats_.values += count - topic.handle->values();
   topic.handle->SetValues(count);
+  topic.handle->SetValueBytes(topic.values == nullptr ? 0 : topic.values->message_bytes());
 }
 
 void MemoryLog::WaitUntilDue(const Ref<Topic>& topic) {

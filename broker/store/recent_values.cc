@@ -100,6 +100,7 @@ void RecentValues::Add(const std::shared_ptr<Topic>& topic, std::span<const Chan
 void RecentValues::Update(Topic& topic) {
   if (topic.state == State::kDamaged || topic.state == State::kDropped) return;
   topic.state = topic.table.count() == topic.log->end.values ? State::kComplete : State::kPartial;
+  topic.log->value_sizes.SetRecent(topic.table.count(), topic.table.message_bytes());
   const uint64_t id = topic.log->id();
   if (topic.journal_rows == 0) {
     due_.erase({topic.due_us, id});
@@ -183,7 +184,13 @@ void RecentValues::Apply(absl::FunctionRef<void()> commit) {
   for (const PlannedRow& row : std::exchange(planned_, {})) Add(row.topic, row.changes);
   for (; trimmed_ != 0; --trimmed_) {
     Row& row = journal_.front();
-    row.topic->table.RemoveBefore(row.end);
+    ValueTable& table = row.topic->table;
+    const uint64_t count = table.count();
+    const uint64_t bytes = table.message_bytes();
+    table.RemoveBefore(row.end);
+    if (row.topic->state != State::kDropped) {
+      row.topic->log->value_sizes.OnRowsAdded(count - table.count(), bytes - table.message_bytes());
+    }
     --row.topic->journal_rows;
     bytes_ -= row.bytes;
     opened_.push_back(std::move(row.topic));

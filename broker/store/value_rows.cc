@@ -140,6 +140,37 @@ bool GetValueRows(RocksStore& store, const rocksdb::ReadOptions& options, uint64
   return true;
 }
 
+std::optional<double> MeanValueRowBytes(RocksStore& store, uint64_t topic, Offset end) {
+  // The sample has some rows from each of several ranges of offsets. A topic with fewer rows than
+  // one range may yield is read completely.
+  constexpr uint64_t kRanges = 16;
+  constexpr uint64_t kRowsPerRange = 64;
+  constexpr uint64_t kBytesPerRange = 256 << 10;
+  rocksdb::ReadOptions options = CheckedReads();
+  options.fill_cache = false;
+  double means = 0;
+  int ranges = 0;
+  Offset from = 0;
+  for (uint64_t left = kRanges; left != 0 && from < end; --left) {
+    uint64_t rows = 0;
+    uint64_t bytes = 0;
+    Offset next = end;
+    const bool is_whole =
+        ScanValueRows(store, options, topic, from, end, [&](Offset offset, const ValueRow& row) {
+          bytes += row.message.size();
+          if (++rows < kRowsPerRange && bytes < kBytesPerRange) return true;
+          next = offset + 1;
+          return false;
+        });
+    if (!is_whole) return std::nullopt;
+    if (rows == 0) break;
+    means += static_cast<double>(bytes) / static_cast<double>(rows);
+    ++ranges;
+    from = next + (end - next) / left;
+  }
+  return ranges == 0 ? std::nullopt : std::optional(means / ranges);
+}
+
 bool HasHeldValueRows(RocksStore& store, uint64_t topic) {
   const std::string end = HeldKey(topic + 1);
   const rocksdb::Slice bound(end);

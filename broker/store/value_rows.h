@@ -54,6 +54,9 @@ bool GetValueRows(RocksStore& store, const rocksdb::ReadOptions& options, uint64
                   std::vector<core::Offset> offsets, size_t bytes_max, VisitValueRow visit);
 
 bool HasHeldValueRows(RocksStore& store, uint64_t topic);
+// Returns the mean size of a sample of the topic's messages in rows before the offset `end`, or
+// nullopt if there are none or they are corrupt.
+std::optional<double> MeanValueRowBytes(RocksStore& store, uint64_t topic, core::Offset end);
 
 struct DueValue {
   uint64_t topic = 0;

@@ -219,6 +219,7 @@ std::vector<ValueTable::Entry> ValueTable::Expired(int64_t now_us, size_t most) 
 // ---- changing
 
 void ValueTable::Set(const Value& value, std::string_view message, std::string_view key) {
+  message_bytes_ += message.size();
   const bool shortened = message.starts_with(topic_field_);
   if (shortened) message.remove_prefix(topic_field_.size());
   const Layout layout{
@@ -300,6 +301,7 @@ void ValueTable::Release(Header& header) {
     const auto due = due_.find({.time_us = header.expires_us(), .segment = first});
     if (--due->second == 0) due_.erase(due);
   }
+  message_bytes_ -= header.message().size() + (header.shortened ? topic_field_.size() : 0);
   header.is_hole = true;
   Segment& segment = segments_.find(first)->second;
   segment.live -= header.size();

@@ -52,6 +52,7 @@ class ValueTable {
   ~ValueTable();
 
   uint64_t count() const { return index_.size(); }
+  uint64_t message_bytes() const { return message_bytes_; }
   size_t memory_bytes() const { return bytes_ + index_.capacity() * sizeof(Slot); }
   std::optional<Entry> Find(std::string_view key) const;
   // Calls `visit` with the index and entry of each key that has one. Faster than a Find per key.
@@ -147,6 +148,7 @@ class ValueTable {
   core::Offset latest_hole_ = 0;
   // The capacity of all segments.
   size_t bytes_ = 0;
+  uint64_t message_bytes_ = 0;
   absl::flat_hash_set<Slot, ByKey, ByKey> index_;
   // Number of entries that expire at each time, by segment. One write usually needs one element.
   absl::btree_map<Due, uint32_t> due_;

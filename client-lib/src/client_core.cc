@@ -47,6 +47,7 @@ SessionSettings SettingsOf(const ClientOptions& options, const Clock& clock) {
   settings.backoff = {ToDuration(options.reconnect_backoff_min),
                       ToDuration(options.reconnect_backoff_max)};
   settings.publish_bytes_max = options.publish_in_flight_bytes_max;
+  settings.observer = options.observer;
   settings.seed = std::random_device{}();
   return settings;
 }

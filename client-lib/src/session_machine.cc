@@ -219,6 +219,13 @@ Instant SessionMachine::NextPing(Instant now) const {
 std::optional<bool> SessionMachine::OnWelcome(const v1::Welcome& welcome, Instant now,
                                               SessionEffects* effects) {
   if (phase_ != Phase::kOpening) return std::nullopt;
+  if (settings_.observer && !welcome.observer()) {
+    EndNow(MakeError(ErrorCode::kUnsupported,
+                     "the broker is too old for observers, and would count this client as a "
+                     "subscriber"),
+           effects);
+    return std::nullopt;
+  }
   phase_ = Phase::kLive;
   ++connects_;
   has_failed_ = false;
@@ -460,6 +467,7 @@ OutFrame SessionMachine::Hello() {
   hello->set_max_version(kProtocolVersion);
   hello->set_client_id(settings_.client_id);
   hello->set_incarnation(incarnation_);
+  hello->set_observer(settings_.observer);
   hello->set_library(std::string(kLibrary));
   hello->set_library_version(std::string(kLibraryVersion));
   if (!resume_token_.empty()) {

@@ -47,6 +47,7 @@ struct SessionSettings {
   size_t publish_bytes_max = 0;
   // For the shuffle and the jitter.
   uint64_t seed = 0;
+  bool observer = false;
 };
 
 // What is to be done once the mutex is free.

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "common/admin/topic_size.h"
+
 namespace belfry {
 namespace {
 
@@ -23,14 +25,14 @@ std::string PrefixOfTopic(const std::string& topic, uint32_t depth) {
 double WeightOf(const v1::TopicStatus& topic, TopicSort sort) {
   switch (sort) {
     case TopicSort::kSize:
-      return static_cast<double>(topic.log().bytes());
+      return static_cast<double>(SizeOf(topic));
     case TopicSort::kRate:
       return topic.messages_in_per_s();
     case TopicSort::kSubscribers:
       return topic.subscribers();
     case TopicSort::kIdle:
       return topic.last_published_unix_ms() == 0
-                 ? static_cast<double>(topic.log().bytes())
+                 ? static_cast<double>(SizeOf(topic))
                  : -static_cast<double>(topic.last_published_unix_ms());
     case TopicSort::kName:
       break;
@@ -53,9 +55,8 @@ void TopicOrder::Add(const v1::TopicStatus& topic) {
   sums.set_messages_in_per_s(sums.messages_in_per_s() + topic.messages_in_per_s());
   sums.set_last_published_unix_ms(
       std::max(sums.last_published_unix_ms(), topic.last_published_unix_ms()));
-  v1::TopicLog& log = *sums.mutable_log();
-  log.set_head(log.head() + topic.log().head() - topic.log().floor());
-  log.set_bytes(log.bytes() + topic.log().bytes());
+  AddLog(topic.log(), *sums.mutable_log());
+  if (topic.has_unserved()) AddLog(topic.unserved().log(), *sums.mutable_unserved()->mutable_log());
 }
 
 void TopicOrder::Keep(TopicTotal total) {

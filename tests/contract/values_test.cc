@@ -123,6 +123,22 @@ class ValuesContract : public testing::TestWithParam<LogKind> {
 INSTANTIATE_TEST_SUITE_P(Logs, ValuesContract, testing::ValuesIn(ValueLogKinds()),
                          [](const auto& kind) { return kind.param.name; });
 
+TEST_P(ValuesContract, TheSizeOfTheEntriesFollowsTheirChangesAndOutlivesARestart) {
+  const auto expect_kilobytes = [this](double kilobytes) {
+    harness_.Trim();
+    EXPECT_NEAR(static_cast<double>(topic_->value_bytes()), kilobytes * 1000, kilobytes * 100);
+  };
+  for (int i = 0; i < 20; ++i) Put(std::to_string(i), std::string(i < 10 ? 9000 : 1000, 'x'));
+  expect_kilobytes(100);
+  if (GetParam().durable) Reopen();
+  expect_kilobytes(100);
+  for (int i = 0; i < 5; ++i) Put(std::to_string(i), std::string(1000, 'x'));
+  for (int i = 5; i < 10; ++i) Put(std::to_string(i), "");
+  expect_kilobytes(15);
+  Configure(harness_.settings());
+  expect_kilobytes(0);
+}
+
 TEST_P(ValuesContract, TheValueOfAKeyIsItsLatestMessage) {
   EXPECT_THAT(Values(), IsEmpty());
   EXPECT_EQ(Put("a", "1"), "=0");

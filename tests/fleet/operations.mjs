@@ -20,6 +20,12 @@ export async function drain(fleet) {
 
 export const balance = fleet => fleet.operate('cluster', 'balance');
 
+/** What an operator on call runs, with an observer of all topics beside it. */
+export async function inspect(fleet) {
+  const questions = [['publishers'], ['publishers', 'log.jobs'], ['group', 'pending', 'workers'], ['topics', '--sort', 'size'], ['disk'], ['cluster']];
+  await Promise.all([['sub', '>', '--observe', '--count', '2000', '--raw'], ...questions].map(words => fleet.operate(...words)));
+}
+
 export async function replaceDisk(fleet) {
   await fleet.nodes.b.end();
   await fleet.startNode('b', 'new-disk');

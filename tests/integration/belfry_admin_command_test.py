@@ -119,7 +119,7 @@ class AdminCommand(CommandCase):
         for words, question in (
                 (["set", "log", "--replay", "none"], "this deletes 1 message of topic log. Continue?"),
                 (["delete", "log"],
-                 f"Delete topic log and all of its stored messages on {self.environment['BELFRY_SERVER']}?")):
+                 f"on {self.environment['BELFRY_SERVER']}, this deletes topic log with 1 message, ")):
             self.ok("topic", "set", "log", "--replay", "memory")
             self.ok("pub", "log", "x", "--ack", "stored")
             self.assertEqual(answered(b"n", words, question), (1, "memory"))

@@ -70,7 +70,8 @@ class Lists(FindingCase):
         self.start_sub("state")
         self.ok("sub", "state", "--from", "earliest", "--count", "2")
         for words in ("get state", "get state a", "members state", "fetch state", "topic show state", "topics", "rules",
-                      "sessions", "subscriptions", "status", "disk", "group show billing", "top --count 1"):
+                      "sessions", "subscriptions", "status", "disk", "group show billing", "top --count 1",
+                      "publishers", "group pending billing", "cluster"):
             for line in self.ok(*words.split(), "--json").splitlines():
                 json.loads(line, object_pairs_hook=once)
 
@@ -139,6 +140,18 @@ class Contexts(CommandCase):
         self.ok("context", "delete", "ann")
         self.assertEqual([each["current"] for each in self.json_lines(self.ok("contexts", "--json"))], [False])
 
+    def test_an_empty_or_unreadable_context_does_not_mean_the_local_broker(self):
+        (self.stage.folder / "belfry/contexts/ann").write_text(f"token-file = {self.stage.folder}/ann\n")
+        self.assertIn("has no address", self.fails(2, "status", "--context", "ann"))
+        self.assertEqual(self.user("--context", "ann", "--server", self.server), "ann")
+        self.ok("context", "use", "ben")
+        self.environment["BELFRY_CONTEXT"] = ""
+        self.assertIn(b"uses the current context ben", self.belfry("whoami").stderr)
+        current = self.stage.folder / "belfry/current-context"
+        current.unlink()
+        current.symlink_to("nowhere")
+        self.assertIn("cannot read the current context", self.fails(2, "status"))
+
 
 # Each prints what its shell offers at the end of $LINE.
 SHELLS = {
@@ -168,6 +181,18 @@ class Completion(FindingCase):
                     done = subprocess.run([shell, "-c", script], env={**self.environment, "LINE": f"belfry {line}"},
                                           capture_output=True, timeout=PATIENCE, check=False, cwd=self.stage.folder)
                     self.assertCountEqual(done.stdout.decode().split(), wanted, done)
+
+    def test_bash_offers_no_name_that_would_expand(self):
+        self.start()
+        self.environment |= {"PATH": f"{BIN}:{os.environ['PATH']}"}
+        for topic in ("a.$(x)", "a.`x`", "a.'x", 'a."x', "a.(x)", "a.!x"):
+            self.belfry("pub", topic, "x")
+        escaped = ["a.\\$\\(x\\)", "a.\\`x\\`", "a.\\'x", 'a.\\"x', "a.\\(x\\)", "a.\\!x"]
+        for typed, wanted in (("a.", escaped), ('"a."', escaped), ('"a.', ["a.'x", "a.(x)"]), ('a."', ["'x", "(x)"]),
+                              ("'a.", ["a.$(x)", "a.`x`", 'a."x', "a.(x)", "a.!x"])):
+            done = subprocess.run(["bash", "-c", SHELLS["bash"]], capture_output=True, timeout=PATIENCE, check=False,
+                                  env={**self.environment, "LINE": f"belfry topic show {typed}"})
+            self.assertCountEqual(done.stdout.decode().split(), wanted, typed)
 
 
 if __name__ == "__main__":

@@ -69,6 +69,18 @@ class Incidents(EventCase):
         self.follow("Jobs have failed")
         self.assertEqual(self.next()[0]["payload"], "order 17")
 
+    def test_a_message_is_stuck(self):
+        self.ok("pub", "orders.eu", "torn", "--key", "zed", "--ack", "stored")
+        start_client(self.stage, "node", self.server, "web-5", """await client.work('billing', 'orders.>', () => {
+            throw new Error('the total is missing'); }, { maxAttempts: 0, backoff: '50s' });""")
+        eventually("it has failed", lambda: self.show()["failed"] == 1)
+        self.follow("A message is stuck")
+
+    def test_a_publisher_floods_or_is_refused(self):
+        start_client(self.stage, "node", self.server, "web-6",
+                     "await client.publish('chat.eu', 'x', { ack: 'stored' }).catch(() => {});")
+        self.follow("A publisher floods or is refused")
+
     def test_a_topic_has_no_history(self):
         self.ok("topic", "set", "room:*", "--replay", "disk")
         self.follow("A topic has no history")

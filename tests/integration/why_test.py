@@ -137,6 +137,17 @@ class OneNode(Asking, RedisCase):
         self.assertEqual(self.ok("subscriptions", "--client", "ann", "--json", *of("ben")), "")
         self.assertEqual(self.belfry("session", "show", "ann", *of("ben")).returncode, 1)
 
+    def test_a_worker_of_a_group_that_its_user_may_not_inspect_is_reached(self):
+        config = self.stage.keep_topics("orders.>")
+        config.write_text(users(self.stage.folder, shop={
+            "publish": ["belfry.group.billing"], **dict.fromkeys(("subscribe", "read", "operate"), ["orders.>"])
+        }) + config.read_text())
+        self.begin(config=config)
+        token = self.environment["BELFRY_TOKEN_FILE"] = str(self.stage.folder / "token")
+        (self.stage.folder / "token").write_text(login_of("shop").token)
+        self.start_sub("orders.>", "--group", "billing", "--token-file", token)
+        self.assertNotIn("billing", self.await_reason(None, "shop", "orders.eu")["explanation"])
+
 
 class Cluster(Asking, ClusterCase):
     def test_any_node_answers_for_all_and_names_those_that_are_missing(self):
@@ -151,7 +162,8 @@ class Cluster(Asking, ClusterCase):
         self.assertTrue(shown["subscriptions_complete"])
         self.assertEqual((self.why("web-c", "chat.1")["reaches"], self.why("web-c", "chat.1")["node"]), (True, "c"))
         self.assertCountEqual([each["node"] for each in self.json_of("disk")["nodes"]], "abc")
-        self.assertEqual(len(self.json_of("top", "--cluster", "--count", "1", "--interval", "1s")["sessions"]), 2)
+        eventually("top lists both sessions", lambda: len(
+            self.json_of("top", "--cluster", "--count", "1", "--interval", "1s")["sessions"]) == 2)
 
         for node in (b, c):
             self.addCleanup(node.process.send_signal, signal.SIGCONT)

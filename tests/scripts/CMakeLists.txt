@@ -71,7 +71,7 @@ belfry_python_tests(
   addresses admin_permission admin_service belfry_admin_command belfry_backup belfry_command belfry_replay_command
   certificates check_config cluster dead_letters ensure_topics environment error_codes examples globs groups
   idempotency incidents libraries_page listener_contract log_reader manual mercure mercure_presence
-  metrics_listener open_files ordering presence_command pusher_page redis_difference redis_door redis_faults redis_relay
+  metrics_listener on_call open_files ordering presence_command pusher_page redis_difference redis_door redis_faults redis_relay
   redis_tools reference_docs regions shared_connection start_pages state_page store_formats tls_page topic_delete
   topic_settings unix_sockets users users_page values values_in_cluster waiting web_bodies web_listener
   web_resume_cluster why)
@@ -93,7 +93,7 @@ endif()
 belfry_node_tests(tests/fleet js_ fleet ledger)
 belfry_node_tests(tests/memory memory_ short)
 # Of this directory's npm packages, the quick tier has only the `dependencies`.
-belfry_node_tests(tests/integration/node js_ grpc_js_smoke transcripts)
+belfry_node_tests(tests/integration/node js_ console_formats grpc_js_smoke transcripts)
 belfry_node_tests(tests/integration/pusher pusher_ api cluster libraries resume webhooks)
 # The client library for Node.js and the adapter for Socket.IO, which `./dev test` has compiled.
 belfry_node_tests(client-lib/node/test node_client_
@@ -130,8 +130,8 @@ belfry_python_tests(TIER extended
 belfry_script_test(data_dir_mounted TIER extended /usr/bin/python3 tests/integration/data_dir_test.py Mounted)
 belfry_script_test(systemd_unit TIER extended tests/integration/systemd_unit_test.sh)
 belfry_node_tests(tests/integration/node js_ TIER extended
-  config_workers console_access console_incidents console_messages mercure_page redis_clients redis_sentinel socketio
-  status_page two_nodes_chat web_http2 web_page)
+  config_workers console_access console_changes console_incidents console_messages console_outages mercure_page
+  redis_clients redis_sentinel socketio status_page two_nodes_chat web_http2 web_page)
 execute_process(COMMAND ${NODE} --print process.versions.node OUTPUT_VARIABLE node_version COMMAND_ERROR_IS_FATAL ANY)
 if(node_version VERSION_GREATER_EQUAL 20.19)
   belfry_node_tests(tests/integration/node js_ TIER extended ai_streams answers resumable_stream web_events)

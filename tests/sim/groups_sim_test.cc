@@ -2,7 +2,7 @@
 //
 // The real Dispatcher and Progress of a group, with models of its topics, its store, its workers
 // and the network. Workers fail, die, freeze and leave; requests and replies are late or lost; the
-// group restarts from what it has stored.
+// group restarts from what it has stored; an operator redelivers and gives up messages.
 //
 //   G1  In the end each message is done, or is a dead letter.
 //   G2  A message is sent again only for a reason: its try has failed or passed the deadline, its
@@ -10,6 +10,7 @@
 //   G3  By key, a message is sent only when those before it are done.
 //   G4  A message that kills its workers takes no other one to the dead letters.
 //   G5  In the end each gap has reached a worker, or was sent five times.
+//   G6  The list of pending messages has every message, and none that is done.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -155,6 +156,27 @@ class GroupWorld final : private groups::Mailboxes {
     if (Happens(100)) {
       settings_.set_order_by_key(!settings_.order_by_key());
       dispatcher_->ApplyOrdering();
+    }
+    if (Happens(10)) Operate();
+  }
+
+  void Operate() {
+    v1::ListPendingMessagesRequest request;
+    request.set_limit(1000);
+    const v1::PendingMessages pending = dispatcher_->ListPending(request, now_);
+    if (static_cast<size_t>(pending.messages_size()) != dispatcher_->messages()) {
+      Violate("G6: a pending message is not listed");
+    }
+    if (pending.messages().empty()) return;
+    const v1::PendingMessage& one = pending.messages(static_cast<int>(Below(pending.total())));
+    if (topics_[one.id().epoch() - 1].log[one.id().offset()].reported) {
+      Violate("G6: a message that is done is listed");
+    }
+    const bool gives_up = Below(2) == 0;
+    const bool is_changed =
+        gives_up ? dispatcher_->GiveUp(one.id()).ok() : dispatcher_->Redeliver(one.id()).ok();
+    if (is_changed != (gives_up || one.state() == "backoff" || one.state() == "ready")) {
+      Violate("G6: a message is not in its listed state");
     }
   }
 

@@ -27,6 +27,7 @@ struct SettledAppend {
   uint32_t subscribers = 0;
   uint32_t nodes = 0;
   std::vector<AppendPart> parts{};
+  Ref<const ReplayTopic> topic{};
 };
 
 // Of `count` messages of the part, from the `index`th on.

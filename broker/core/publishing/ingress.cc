@@ -113,7 +113,32 @@ void Ingress::TurnTo(std::string_view topic) {
   last_.topic = topic;
   last_.hash = TopicHash(topic);
   last_.checked = false;
+  last_.watched = publishers_.Watched(topic);
   topics_.Prefetch(last_.hash);
+}
+
+const PublisherLedger::WatchedTopic& Ingress::WatchPublishers(std::string_view topic) {
+  const PublisherLedger::WatchedTopic& watched = publishers_.Watch(topic, context_.now());
+  last_.watched = publishers_.Watched(last_.topic);
+  return watched;
+}
+
+inline void Ingress::Count(const wire::PublishView& publish, const Publisher& publisher) {
+  context_.counters.messages_in.Add();
+  ++last_.messages;
+  if (publisher.tally == nullptr) return;
+  publisher.tally->counts.Add(publish.payload.size());
+  if (last_.watched != nullptr) last_.watched->Add(*publisher.tally, publish.payload.size());
+}
+
+PublishOutcome Ingress::Refuse(const wire::PublishView& publish, const Publisher& publisher,
+                               ErrorCode error) {
+  context_.counters.publishes_refused.Add();
+  if (publisher.tally != nullptr)
+    publisher.tally->NoteRefusal(publish.topic, error, context_.now());
+  PublishOutcome outcome;
+  outcome.error = error;
+  return outcome;
 }
 
 void Ingress::NoteLast() {
@@ -158,12 +183,10 @@ PublishOutcome Ingress::PublishToClient(const wire::PublishView& publish,
   if (outcome.ok() && !publisher.MaySend(publish.payload.size(), context_.clock)) {
     outcome.error = ErrorCode::kRateLimited;
   }
-  if (!outcome.ok()) {
-    context_.counters.publishes_refused.Add();
-    return outcome;
-  }
+  if (!outcome.ok()) return Refuse(publish, publisher, outcome.error);
   // The ledger is left out: these topics would fill `belfry topics` and limits.topics.
   context_.counters.messages_in.Add();
+  if (publisher.tally != nullptr) publisher.tally->counts.Add(publish.payload.size());
   const InterestTable::Match& match =
       router_.Publish(publish, TopicHash(publish.topic), publisher.principal);
   outcome.subscribers = match.subscribers;
@@ -183,9 +206,7 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
   PublishOutcome outcome;
   // First: a refusal tells nothing of the topic.
   if (!publisher.MayPublish(publish.topic, last_.hash)) {
-    context_.counters.publishes_refused.Add();
-    outcome.error = ErrorCode::kPermissionDenied;
-    return outcome;
+    return Refuse(publish, publisher, ErrorCode::kPermissionDenied);
   }
   context_.node.NotePublish();
   const bool may_replay = context_.node.replay != nullptr && context_.node.replay->version() != 0;
@@ -210,13 +231,9 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
   if (outcome.ok() && !publisher.MaySend(publish.payload.size(), context_.clock)) {
     outcome.error = ErrorCode::kRateLimited;
   }
-  if (!outcome.ok()) {
-    context_.counters.publishes_refused.Add();
-    return outcome;
-  }
+  if (!outcome.ok()) return Refuse(publish, publisher, outcome.error);
   if (replay) return TakeForLog(publish, publisher, sequence, *entry);
-  context_.counters.messages_in.Add();
-  ++last_.messages;
+  Count(publish, publisher);
   const InterestTable::Match& match = router_.Publish(publish, last_.hash, publisher.principal);
   outcome.subscribers = match.subscribers;
   outcome.nodes = match.nodes;
@@ -265,24 +282,22 @@ PublishOutcome Ingress::TakeForLog(const wire::PublishView& publish, const Publi
                                    uint64_t sequence, const ReplayCatalog::Entry& topic) {
   const std::optional<StoredHeaders> stored =
       publisher.guard == nullptr ? std::nullopt : HeadersToStore(publish);
-  if (!stored) return Gather(publish, publisher.principal, sequence, topic);
+  if (!stored) return Gather(publish, publisher, sequence, topic);
   // A retry delivers a dead letter as a message of that topic, with a uid of that topic.
   if (const auto retried = stored->retried_topic;
       retried && !publisher.MayPublish(*retried, TopicHash(*retried))) {
-    context_.counters.publishes_refused.Add();
-    PublishOutcome outcome;
-    outcome.error = ErrorCode::kPermissionDenied;
-    return outcome;
+    return Refuse(publish, publisher, ErrorCode::kPermissionDenied);
   }
   wire::PublishView changed = publish;
   changed.headers = stored->headers.view();
-  return Gather(changed, publisher.principal, sequence, topic);
+  return Gather(changed, publisher, sequence, topic);
 }
 
-PublishOutcome Ingress::Gather(const wire::PublishView& publish, std::string_view principal,
+PublishOutcome Ingress::Gather(const wire::PublishView& publish, const Publisher& publisher,
                                uint64_t sequence, const ReplayCatalog::Entry& topic) {
-  context_.counters.messages_in.Add();
-  ++last_.messages;
+  Count(publish, publisher);
+  gathered_by_ = publisher.tally;
+  const std::string_view principal = publisher.principal;
   // What is sent together came together.
   Ref<const DeliveryTimer> timer;
   if (appends_.empty()) {
@@ -331,7 +346,11 @@ void Ingress::SendAppends(uint64_t waiter, std::string_view producer_id, uint64_
   context_.node.pending_append_bytes.fetch_add(bytes, std::memory_order_relaxed);
   if (const auto found = waiters_.find(waiter); found != waiters_.end()) {
     found->second.pending_bytes += bytes;
+    if (gathered_by_ != nullptr && gathered_by_ != found->second.tally.get()) {
+      found->second.tally = gathered_by_->shared_from_this();
+    }
   }
+  gathered_by_ = nullptr;
   for (Append& append : appends_) {
     append.tenure = tenure;
     append.may_be_resent = may_be_resent;
@@ -354,6 +373,16 @@ void Ingress::OnSettled(const SettledAppend& settled) {
   const auto found = waiters_.find(settled.waiter);
   if (found == waiters_.end()) return;
   found->second.pending_bytes -= settled.bytes;
+  for (const AppendPart& part : settled.parts) {
+    // A failed condition is an answer, and after kOwnerLost the message may be stored.
+    const bool is_refused = part.error != ErrorCode::kNone &&
+                            part.error != ErrorCode::kConditionFailed &&
+                            part.error != ErrorCode::kOwnerLost;
+    if (is_refused && settled.topic && found->second.tally != nullptr) {
+      found->second.tally->NoteRefusal(settled.topic->name(), part.error, context_.now(),
+                                       part.count);
+    }
+  }
   found->second.waiter->OnSettled(settled);
 }
 

@@ -10,8 +10,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/core/node/broker_context.h"
@@ -19,6 +21,7 @@
 #include "broker/core/publishing/catalog_cache.h"
 #include "broker/core/publishing/publish.h"
 #include "broker/core/publishing/publisher.h"
+#include "broker/core/publishing/publisher_ledger.h"
 #include "broker/core/publishing/topic_ledger.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/core/routing/router.h"
@@ -32,7 +35,8 @@ class Ingress {
   Ingress(BrokerContext& context, Router& router)
       : context_(context),
         router_(router),
-        topics_(context.node.topics_tracked, context.limits.topics_max, context.now()) {}
+        topics_(context.node.topics_tracked, context.limits.topics_max, context.now()),
+        publishers_(context.now()) {}
 
   // See Broker.
   PublishOutcome Publish(const wire::PublishView& publish, const Publisher& publisher,
@@ -61,7 +65,14 @@ class Ingress {
     NoteLast();
     topics_.Tick(now);
     replay_topics_.Tick(now);
+    publishers_.Tick(now);
+    last_.watched = publishers_.Watched(last_.topic);
   }
+  const PublisherLedger& publishers() const { return publishers_; }
+  std::shared_ptr<PublisherTally> OpenTally(PublisherName name) {
+    return publishers_.Open(std::move(name), context_.now());
+  }
+  const PublisherLedger::WatchedTopic& WatchPublishers(std::string_view topic);
 
  private:
   bool IsTopic(std::string_view topic) const {
@@ -82,13 +93,17 @@ class Ingress {
   void TurnTo(std::string_view topic);
   // Tells the ledger of what has come since.
   void NoteLast();
+  // Counts an accepted message to the topic of the last TurnTo.
+  void Count(const wire::PublishView& publish, const Publisher& publisher);
+  PublishOutcome Refuse(const wire::PublishView& publish, const Publisher& publisher,
+                        ErrorCode error);
   PublishOutcome Take(const wire::PublishView& publish, const Publisher& publisher,
                       uint64_t sequence);
   // Of a message that is live by this node's settings: other nodes may know better.
   bool MayHaveLog(const wire::PublishView& publish);
   PublishOutcome TakeForLog(const wire::PublishView& publish, const Publisher& publisher,
                             uint64_t sequence, const ReplayCatalog::Entry& topic);
-  PublishOutcome Gather(const wire::PublishView& publish, std::string_view principal,
+  PublishOutcome Gather(const wire::PublishView& publish, const Publisher& publisher,
                         uint64_t sequence, const ReplayCatalog::Entry& topic);
   Append& AppendFor(const Ref<const ReplayTopic>& topic);
 
@@ -100,21 +115,26 @@ class Ingress {
     // It was a client that named it, and it may.
     bool checked = false;
     uint32_t messages = 0;
+    PublisherLedger::WatchedTopic* watched = nullptr;
   };
 
   struct Waiting {
     AppendWaiter* waiter = nullptr;
     size_t pending_bytes = 0;
+    // Gets the refusals of the logs.
+    std::shared_ptr<PublisherTally> tally{};
   };
 
   BrokerContext& context_;
   Router& router_;
   TopicLedger topics_;
+  PublisherLedger publishers_;
   Last last_;
   CatalogCache replay_topics_;
   // Of the PublishBatch that is being taken in: one for each topic, and where.
   std::vector<Append> appends_;
   int64_t gathered_unix_us_ = 0;
+  PublisherTally* gathered_by_ = nullptr;
   absl::flat_hash_map<const ReplayTopic*, size_t> append_places_;
   absl::flat_hash_map<uint64_t, Waiting> waiters_;
   uint64_t next_waiter_ = 1;

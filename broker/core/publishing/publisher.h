@@ -11,13 +11,18 @@
 
 namespace belfry::core {
 
+struct PublisherTally;
+
 struct Publisher {
   // Stamped into what is published.
   std::string_view principal{};
   // Null: everything is permitted.
   rights::Guard* guard = nullptr;
+  // Null: operators do not see this publisher.
+  PublisherTally* tally = nullptr;
 
-  Publisher(std::string_view name, rights::Guard& asked) : principal(name), guard(&asked) {}
+  Publisher(std::string_view name, rights::Guard& asked, PublisherTally* counted = nullptr)
+      : principal(name), guard(&asked), tally(counted) {}
   // The broker itself, which may publish everything.
   static Publisher Trusted(std::string_view name = {}) { return Publisher(name); }
 

@@ -134,6 +134,8 @@ class ReplayTopic final : public RefCounted {
   uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
   // How many of its keys have a value.
   uint32_t values() const { return values_.load(std::memory_order_relaxed); }
+  // The size of their messages, which bytes() does not include. May be an estimate.
+  uint64_t value_bytes() const { return value_bytes_.load(std::memory_order_relaxed); }
   bool dead() const { return end_.load(std::memory_order_acquire) != 0; }
   // It is dead because its store has forgotten it, so nothing was lost with it.
   bool forgotten() const { return (end_.load(std::memory_order_acquire) & kForgotten) != 0; }
@@ -169,6 +171,7 @@ class ReplayTopic final : public RefCounted {
   void SetValues(uint64_t values) const {
     values_.store(static_cast<uint32_t>(values), std::memory_order_relaxed);
   }
+  void SetValueBytes(uint64_t bytes) const { value_bytes_.store(bytes, std::memory_order_relaxed); }
   void Die() const { end_.fetch_or(kDead, std::memory_order_release); }
   void SetIdle(bool idle) const { idle_.store(idle, std::memory_order_release); }
   void Forget() const { end_.fetch_or(kForgotten, std::memory_order_release); }
@@ -214,6 +217,7 @@ class ReplayTopic final : public RefCounted {
   mutable std::atomic<Offset> head_{0};
   mutable std::atomic<uint64_t> last_commit_{0};
   mutable std::atomic<uint64_t> bytes_{0};
+  mutable std::atomic<uint64_t> value_bytes_{0};
   // See Removed.
   mutable std::atomic<uint64_t> first_commit_{0};
   mutable std::atomic<uint64_t> first_time_{0};

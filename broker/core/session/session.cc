@@ -151,6 +151,8 @@ ErrorCode Session::CheckSubscribe(uint32_t id, FilterView filter, OverflowPolicy
     return ErrorCode::kBadFilter;
   }
   if (!MaySubscribe(filter, replay)) return ErrorCode::kPermissionDenied;
+  // Mailboxes and holders work only if they count.
+  if (is_of_a_client && options_.observes) return ErrorCode::kUnsupported;
   if (const auto found = subscriptions_.find(id); found != subscriptions_.end()) {
     const Subscription& there = **found;
     if (there.filter() != filter || there.lane().policy() != overflow ||
@@ -219,7 +221,9 @@ void Session::Refuse(uint32_t id, ErrorCode error, FilterView filter) {
 const Subscription& Session::AddSubscription(uint32_t id, FilterView filter, Lane& lane) {
   Subscription& subscription = **subscriptions_.insert(Subscription::Make(id, filter, lane)).first;
   std::erase_if(trail_.refusals, [&](const auto& one) { return one.filter.view() == filter; });
-  if (move_in_ == nullptr || !move_in_->Repeat(subscription)) {
+  if (options_.observes) {
+    host_.router.AddUncounted(subscription);
+  } else if (move_in_ == nullptr || !move_in_->Repeat(subscription)) {
     host_.router.Add(subscription, options_.delivers_early && !lane.is_replay());
   }
   const std::optional<ClientTopic> own = ClientTopicOf(filter);
@@ -381,7 +385,10 @@ PublishOutcome Session::Publish(const wire::PublishView& publish, uint64_t seque
     if (publishes_.NoteRetry()) Touch();
     return outcome;
   }
-  outcome = host_.ingress.Publish(publish, {options_.principal, guard_}, sequence);
+  if (tally_ == nullptr && id_ != 0) [[unlikely]] {
+    tally_ = host_.ingress.OpenTally({id_, options_.client_id, user(), options_.address});
+  }
+  outcome = host_.ingress.Publish(publish, {options_.principal, guard_, tally_.get()}, sequence);
   outcome.sequence = sequence;
   if (publishes_.Note(publish, outcome)) Touch();
   return outcome;

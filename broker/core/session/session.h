@@ -84,6 +84,8 @@ struct SessionOptions {
   // its standby, if there is one.
   std::string last_token{};
   uint64_t last_frames = 0;
+  // The session's subscriptions are routed, but count as no subscriber.
+  bool observes = false;
 };
 
 class Session final : private AppendWaiter, private LiveLane::Owner, private ReplayLane::Owner {
@@ -113,6 +115,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   size_t subscriptions() const { return subscriptions_.size(); }
   const SubscriptionSet& subscriptions_by_id() const { return subscriptions_; }
   const SessionTrail& trail() const { return trail_; }
+  const PublisherLedger& publishers() const { return host_.ingress.publishers(); }
   size_t queued_bytes() const;
   size_t queued_messages() const;
   // An estimate of what it holds beside its queues: subscriptions, cursors and the resume window.
@@ -277,7 +280,7 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   void LeaveDirectory();
   void IndexNames();
   // Whether the interest table counts its subscriptions, but for holders_.
-  bool is_counted() const { return !parked_ || stays_counted_; }
+  bool is_counted() const { return !options_.observes && (!parked_ || stays_counted_); }
 
   void OnSettled(const SettledAppend& settled) override;
   // The subscription is in the fan-out now: live ones get their result, others resolve their start.
@@ -340,6 +343,8 @@ class Session final : private AppendWaiter, private LiveLane::Owner, private Rep
   SentFrames sent_;
   std::vector<SubscribeResult> subscribe_results_;
   SessionPublishes publishes_;
+  // Null until the first publish.
+  std::shared_ptr<PublisherTally> tally_;
   // As an AppendWaiter; 0: it has not published to a log.
   uint64_t waiter_ = 0;
   uint64_t delivered_ = 0;

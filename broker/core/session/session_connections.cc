@@ -110,7 +110,7 @@ void Session::SetParked(bool parked) {
   parked_ = parked;
   if (parked) stays_counted_ = subscriptions_.size() > kUncountedMax;
   if (Mutated(Mutant::kParkedIsActive)) return;
-  if (!stays_counted_) {
+  if (!stays_counted_ && !options_.observes) {
     for (const auto& subscription : subscriptions_) {
       host_.router.ChangeActive(subscription->filter(), parked ? -1 : +1);
     }

@@ -51,7 +51,8 @@ std::unique_ptr<Session> Sessions::Open(SessionSink& sink, SessionOptions option
   if (admission.superseded && !Mutated(Mutant::kTakeoverKeepsOld)) {
     EndSuperseded(*admission.superseded);
   }
-  std::unique_ptr<Session> session = standbys_->Claim(sink, options, admission.session);
+  std::unique_ptr<Session> session =
+      options.observes ? nullptr : standbys_->Claim(sink, options, admission.session);
   if (session == nullptr) {
     session = std::make_unique<Session>(host_, sink, std::move(options), admission.session);
   }
@@ -206,8 +207,9 @@ void Sessions::AskToLeave(Session& session) { SendAway(session, Duration(0), Dur
 void Sessions::SendAway(Session& session, Duration delay, Duration move_delay) {
   constexpr Duration kMoveMax = std::chrono::seconds(3);
   const SessionMoves& moves = context_.node.moves;
-  const bool would_move =
-      moves.has_peers && window_.count() > 0 && !session.options().resume_token.empty();
+  const bool would_move = moves.has_peers && window_.count() > 0 &&
+                          !session.options().resume_token.empty() &&
+                          !session.options().observes;  // Its standby would count as a subscriber.
   if (!would_move || !moves.has_targets) {
     if (would_move) outgoing_moves_->ReportNoTarget(session);
     return session.sink().SendGoAway(leaving_, static_cast<uint32_t>(ToMilliseconds(delay)));

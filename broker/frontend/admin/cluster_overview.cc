@@ -15,7 +15,9 @@
 #include "broker/frontend/admin/overview.h"
 #include "broker/frontend/admin/session_status.h"
 #include "broker/frontend/admin/topic_status.h"
+#include "common/admin/topic_size.h"
 #include "common/ranking.h"
+#include "common/topic/group_topics.h"
 
 namespace belfry::frontend::admin {
 namespace {
@@ -34,7 +36,8 @@ bool Busier(const v1::TopicStatus& a, const v1::TopicStatus& b) {
 
 bool FurtherBehind(const v1::TopicStatus& a, const v1::TopicStatus& b) {
   const auto key = [](const v1::TopicStatus& topic) {
-    return std::make_tuple(topic.log().slowest().behind(), topic.log().bytes());
+    return std::make_tuple(!IsOwnTopic(topic.topic()), topic.log().slowest().behind(),
+                           SizeOf(topic.log()));
   };
   return key(a) != key(b) ? key(a) > key(b) : a.topic() < b.topic();
 }
@@ -95,6 +98,7 @@ class ClusterGathering : public std::enable_shared_from_this<ClusterGathering> {
     lists_.set_replay_topics_total(lists_.replay_topics_total() + one.replay_topics_total());
     lists_.set_replay_incomplete(lists_.replay_incomplete() || one.replay_incomplete());
     lists_.set_slow_sessions_total(lists_.slow_sessions_total() + one.slow_sessions_total());
+    lists_.mutable_slow_users()->MergeFrom(one.slow_users());
     for (const v1::TopicStatus& topic : one.busiest_topics()) merged_busiest_.Add(topic);
     for (const v1::TopicStatus& topic : one.replay_topics()) merged_replay_.Add(topic);
     for (const v1::SessionStatus& session : one.slowest_sessions()) sessions_.Add(session);

@@ -107,7 +107,11 @@ ClusterCount CountNodes(const NodeSources& sources) {
   for (const PeerStatus& peer : sources.peers()) {
     const std::string_view state = StateOf(peer);
     count.nodes += state == "left" ? 0 : 1;
-    count.up += state == "up" || state == "drained" ? 1 : 0;
+    if (state == "up" || state == "drained") {
+      ++count.up;
+    } else if (state != "left") {
+      count.unlinked.push_back(peer.node_id);
+    }
   }
   return count;
 }

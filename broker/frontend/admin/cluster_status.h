@@ -6,6 +6,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "belfry/v1/admin.pb.h"
 #include "broker/frontend/admin/node_sources.h"
@@ -18,6 +20,7 @@ v1::ListNodesResponse NodesOf(const NodeSources& sources);
 struct ClusterCount {
   uint32_t nodes = 1;
   uint32_t up = 1;
+  std::vector<std::string> unlinked{};
 };
 ClusterCount CountNodes(const NodeSources& sources);
 

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/frontend/admin/publisher_status.h"
 #include "broker/frontend/admin/session_verdict.h"
 
 namespace belfry::frontend::admin {
@@ -26,15 +27,32 @@ std::string NodesText(const std::vector<std::string>& nodes) {
   return fmt::format("node{} {}", nodes.size() == 1 ? "" : "s", fmt::join(nodes, ", "));
 }
 
-// A worker has no subscription to its group's topics, only a mailbox. `has_all`: no group is
-// missing from `groups` because its node or its leader is.
-void ApplyGroups(const std::vector<v1::GroupStatus>& groups, bool has_all, Verdict& verdict) {
+void MakeUnknown(Verdict& verdict, const char* explanation, const char* fix) {
+  verdict.set_reason(reason::kUnknown);
+  verdict.set_uncertain(true);
+  verdict.set_explanation(explanation);
+  verdict.set_fix(fix);
+}
+
+// The consumer groups that consume the topic.
+struct Groups {
+  std::vector<v1::GroupStatus> list{};
+  // No group is missing from the list because its node or its leader is.
+  bool is_complete = true;
+};
+
+// A worker has no subscription to its group's topics, only a mailbox.
+void ApplyGroups(const Groups& groups, Permission& permission, Verdict& verdict) {
   if (verdict.reason() != reason::kNoSubscription) return;
-  for (const v1::GroupStatus& group : groups) {
+  bool knows_all_workers = true;
+  for (const v1::GroupStatus& group : groups.list) {
     const bool is_worker = std::ranges::any_of(group.workers(), [&](const auto& worker) {
       return worker.name() == verdict.session().client_id();
     });
+    const bool is_seen = permission.Sees(group);
     if (!is_worker) {
+      knows_all_workers &= group.workers_total() <= static_cast<uint32_t>(group.workers_size());
+      if (!is_seen) continue;
       verdict.add_notes(
           fmt::format("consumer group {0} consumes the topic; belfry group show {0} "
                       "lists its workers",
@@ -44,20 +62,36 @@ void ApplyGroups(const std::vector<v1::GroupStatus>& groups, bool has_all, Verdi
     verdict.clear_reason();
     verdict.clear_fix();
     verdict.clear_nearest();
+    if (!is_seen) {
+      return verdict.set_explanation(
+          "it works in a consumer group, which gives each message to one of its workers");
+    }
     verdict.set_explanation(fmt::format(
         "it works in consumer group {}, which gives each message to one of its workers ({} now)",
         group.group(), group.workers_total()));
     if (!group.problem().empty()) verdict.add_notes("the group has a problem: " + group.problem());
+    if (group.stuck() != 0) {
+      verdict.add_notes(
+          fmt::format("the group has stuck messages; see belfry group pending {}", group.group()));
+    }
     return;
   }
-  if (!verdict.nearest().empty() || verdict.session().subscriptions() == 0) return;
-  if (has_all) {
-    return verdict.add_notes("if it is a worker, compare its group's filter in belfry groups");
+  // Nodes before 0.6 do not say whether the session has a mailbox.
+  const bool has_only_own = verdict.nearest().empty() && verdict.session().subscriptions() != 0;
+  if (!verdict.has_mailbox() && !has_only_own) return;
+  if (!groups.is_complete) {
+    MakeUnknown(verdict,
+                "no subscription of it matches, but it may work in a consumer group that is "
+                "unavailable",
+                "check belfry groups and belfry cluster");
+  } else if (!knows_all_workers) {
+    MakeUnknown(verdict,
+                "no subscription of it matches, but it may work in a consumer group that has too "
+                "many workers to list",
+                "check the client's log");
+  } else if (has_only_own) {
+    verdict.add_notes("if it is a worker, compare its group's filter in belfry groups");
   }
-  verdict.set_reason(reason::kUnknown);
-  verdict.set_explanation(
-      "it has no subscriptions, but it may work in a consumer group that is unavailable");
-  verdict.set_fix("check belfry groups and belfry cluster");
 }
 
 // `alive`: the nodes that have answered, and those that they have links with.
@@ -66,22 +100,31 @@ void ApplyLinks(const peer::v1::DeliveryFacts& facts, const std::set<std::string
   if (facts.unlinked().empty() && !facts.lacks_leader()) return;
   const std::vector<std::string> unlinked(facts.unlinked().begin(), facts.unlinked().end());
   const std::string& node_id = verdict.session().node_id();
+  const bool lacks_leader =
+      facts.lacks_leader() || std::ranges::count(unlinked, facts.leader()) != 0;
+  if (!lacks_leader && !facts.leader().empty()) {
+    return verdict.add_notes(
+        fmt::format("its node {} has no link with {}, but the topic's messages come through its "
+                    "leader, node {}",
+                    node_id, NodesText(unlinked), facts.leader()));
+  }
   const std::string text =
-      facts.lacks_leader()
-          ? fmt::format("its node {} cannot reach the topic's leader", node_id)
-          : fmt::format(
-                "its node {} has no link with {}, so messages that are published there do "
-                "not reach it",
-                node_id, NodesText(unlinked));
+      lacks_leader ? fmt::format("its node {} cannot reach the topic's leader", node_id)
+                   : fmt::format(
+                         "its node {} has no link with {}, so messages that are published there do "
+                         "not reach it",
+                         node_id, NodesText(unlinked));
   // A node that nobody reaches has probably stopped, unless the others are the minority.
   const bool is_cut_off =
-      facts.lacks_leader() || facts.unlinked_size() > facts.linked_size() ||
+      lacks_leader || facts.unlinked_size() > facts.linked_size() ||
       std::ranges::any_of(unlinked, [&](const std::string& id) { return alive.contains(id); });
   const bool is_of_links = verdict.reason().empty() || verdict.reason() == reason::kCutOff;
   if (!is_cut_off || !is_of_links) return verdict.add_notes(text);
   verdict.set_reason(reason::kCutOff);
   verdict.set_explanation(text);
   verdict.set_fix(kCheckLinks);
+  // Messages that are published on other nodes arrive, and an election may be about to end.
+  verdict.set_uncertain(!facts.lacks_leader());
 }
 
 // For a client that no node has a connection with. `known`: its last session, if any.
@@ -98,6 +141,7 @@ Verdict OfAbsentClient(const std::string& client, const std::optional<Verdict>& 
         "client has no session until it subscribes");
   }
   if (!known && !sees_others) verdict.set_reason(reason::kUnknown);
+  verdict.set_uncertain(verdict.reason() == reason::kUnknown || !missing.empty());
   if (missing.empty()) return verdict;
   std::vector<std::string> nodes;
   nodes.reserve(missing.size());
@@ -117,22 +161,26 @@ Verdict OfAbsentClient(const std::string& client, const std::optional<Verdict>& 
 v1::DeliveryExplanation Explain(const v1::ExplainDeliveryRequest& request,
                                 const OtherAnswers& nodes, Permission& permission) {
   std::set<std::string> alive;
-  std::vector<v1::GroupStatus> groups;
+  Groups groups = {.is_complete = nodes.missing.empty()};
+  v1::DeliveryExplanation explanation;
   for (const auto& [node_id, answer] : nodes.answers) {
     alive.insert(node_id);
     alive.insert(answer.delivery().linked().begin(), answer.delivery().linked().end());
-    for (const v1::GroupStatus& group : answer.delivery().groups()) {
-      if (permission.Sees(group)) groups.push_back(group);
+    const peer::v1::DeliveryFacts& facts = answer.delivery();
+    groups.list.insert(groups.list.end(), facts.groups().begin(), facts.groups().end());
+    if (facts.partitioned() || facts.lacks_leader()) groups.is_complete = false;
+    for (const v1::PublisherStatus& publisher : facts.refused_publishers()) {
+      (*explanation.add_refused_publishers() = publisher).set_node_id(node_id);
     }
   }
-  v1::DeliveryExplanation explanation;
+  KeepLatestRefused(*explanation.mutable_refused_publishers());
   std::optional<Verdict> last_gone;
   const auto take = [&](const std::string& node_id, const peer::v1::DeliveryFacts& facts,
                         Verdict verdict) {
     verdict.mutable_session()->set_node_id(node_id);
     for (auto& subscription : *verdict.mutable_matching()) subscription.set_node_id(node_id);
     if (verdict.reason() != reason::kNotConnected) {
-      ApplyGroups(groups, nodes.missing.empty() && !facts.lacks_leader(), verdict);
+      ApplyGroups(groups, permission, verdict);
       ApplyLinks(facts, alive, verdict);
       *explanation.add_verdicts() = std::move(verdict);
     } else if (!last_gone || verdict.session().parked_ms() < last_gone->session().parked_ms()) {

@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "broker/frontend/admin/ask_broker.h"
+#include "broker/frontend/admin/publisher_status.h"
 #include "broker/frontend/admin/session_status.h"
 #include "broker/frontend/admin/session_verdict.h"
 #include "broker/frontend/admin/subscription_page.h"
+#include "broker/frontend/admin/unserved_logs.h"
 #include "common/client_names.h"
 
 namespace belfry::frontend::admin {
@@ -25,7 +27,7 @@ constexpr int kVerdictsMax = 20;
 
 // One step on a reactor. It adds to `answer`, and returns where that reactor goes on; none: it has
 // no more.
-using InspectionStep = std::optional<LookPlace> (*)(const core::Broker& broker,
+using InspectionStep = std::optional<LookPlace> (*)(core::Broker& broker,
                                                     const LookQuestion& question,
                                                     const LookPlace& from, LookAnswer& answer);
 
@@ -36,9 +38,8 @@ LookPlace PlaceAt(uint64_t place, uint64_t within = 0) {
   return at;
 }
 
-std::optional<LookPlace> StepThroughSessions(const core::Broker& broker,
-                                             const LookQuestion& question, const LookPlace& from,
-                                             LookAnswer& answer) {
+std::optional<LookPlace> StepThroughSessions(core::Broker& broker, const LookQuestion& question,
+                                             const LookPlace& from, LookAnswer& answer) {
   const auto add = [&, now = broker.now()](const core::Session& session) {
     if (question.sessions().slow_only() && !session.slow(now)) return;
     *answer.add_sessions() = StatusOf(session, now);
@@ -47,7 +48,7 @@ std::optional<LookPlace> StepThroughSessions(const core::Broker& broker,
   return after ? std::optional(PlaceAt(*after)) : std::nullopt;
 }
 
-std::optional<LookPlace> StepThroughSubscriptions(const core::Broker& broker,
+std::optional<LookPlace> StepThroughSubscriptions(core::Broker& broker,
                                                   const LookQuestion& question,
                                                   const LookPlace& from, LookAnswer& answer) {
   SubscriptionsPage page =
@@ -56,19 +57,23 @@ std::optional<LookPlace> StepThroughSubscriptions(const core::Broker& broker,
   return page.next ? std::optional(PlaceAt(page.next->session, page.next->id)) : std::nullopt;
 }
 
-std::optional<LookPlace> StepThroughHolders(const core::Broker& broker,
-                                            const LookQuestion& question, const LookPlace& /*from*/,
-                                            LookAnswer& answer) {
+std::optional<LookPlace> StepThroughHolders(core::Broker& broker, const LookQuestion& question,
+                                            const LookPlace& /*from*/, LookAnswer& answer) {
   for (auto& one : FindHolders(broker, question.holders())) {
     *answer.add_subscriptions() = std::move(one);
   }
   return std::nullopt;
 }
 
-// One session a step, and at last the reactor's departures.
-std::optional<LookPlace> StepThroughVerdicts(const core::Broker& broker,
-                                             const LookQuestion& question, const LookPlace& from,
-                                             LookAnswer& answer) {
+std::optional<LookPlace> StepThroughPublishers(core::Broker& broker, const LookQuestion& question,
+                                               const LookPlace& /*from*/, LookAnswer& answer) {
+  AddPublishers(broker, question.publishers(), *answer.mutable_publishers());
+  return std::nullopt;
+}
+
+// One session a step, and at last the reactor's refused publishers and departures.
+std::optional<LookPlace> StepThroughVerdicts(core::Broker& broker, const LookQuestion& question,
+                                             const LookPlace& from, LookAnswer& answer) {
   const peer::v1::LookDelivery& asked = question.delivery();
   const std::string& client = asked.request().client();
   const auto is_seen = [&](const std::string& user) {
@@ -83,6 +88,7 @@ std::optional<LookPlace> StepThroughVerdicts(const core::Broker& broker,
     }
     facts.set_more_sessions(true);
   }
+  AddRefusedPublishers(broker, asked, *facts.mutable_refused_publishers());
   const core::SessionId id = ParseSessionId(client).value_or(0);
   const core::Departure* const gone = broker.departures().Latest([&](const core::Departure& one) {
     return is_seen(one.user) &&
@@ -110,7 +116,9 @@ class Inspection : public std::enable_shared_from_this<Inspection> {
   void Begin() {
     if (question_.has_sessions()) return Page(StepThroughSessions, question_.sessions().from());
     if (question_.has_holders()) return Step(StepThroughHolders, {});
+    if (question_.has_publishers()) return Step(StepThroughPublishers, {});
     if (question_.has_disk()) return MeasureDisk();
+    if (question_.has_unserved()) return ListUnserved();
     if (question_.has_delivery()) {
       AddLinks(question_.delivery().request().topic());
       return Step(StepThroughVerdicts, {});
@@ -136,9 +144,7 @@ class Inspection : public std::enable_shared_from_this<Inspection> {
     const auto self = shared_from_this();
     AskBroker(
         sources_.node(), static_cast<core::DestinationId>(from.reactor()), kHome,
-        [this, step, from](const core::Broker& broker) {
-          return step(broker, question_, from, answer_);
-        },
+        [this, step, from](core::Broker& broker) { return step(broker, question_, from, answer_); },
         [self, step, reactor = from.reactor()](const std::optional<LookPlace>& next) {
           LookPlace place = next.value_or(LookPlace());
           place.set_reactor(next ? reactor : reactor + 1);
@@ -166,6 +172,10 @@ class Inspection : public std::enable_shared_from_this<Inspection> {
     const core::Node& node = sources_.node();
     facts.set_lacks_leader(node.partitioned && node.replay != nullptr &&
                            !node.replay->Reaches(topic));
+    facts.set_partitioned(node.partitioned);
+    if (node.replay != nullptr && node.replay->shared() && node.replay->Find(topic).replay) {
+      facts.set_leader(std::string(node.replay->OwnerOf(topic)));
+    }
     if (!sources_.peers) return;
     for (const cluster::PeerStatus& peer : sources_.peers()) {
       if (peer.left()) continue;
@@ -177,15 +187,31 @@ class Inspection : public std::enable_shared_from_this<Inspection> {
     if (!sources_.measure_disk) return Reply();
     sources_.measure_disk([self = shared_from_this()](v1::NodeDiskUse use) mutable {
       *self->answer_.mutable_disk() = std::move(use);
-      core::Node& node = self->sources_.node();
-      node.control(kHome, [self = std::move(self)](core::Broker&) { self->Reply(); });
+      ReplyAtHome(std::move(self));
     });
+  }
+
+  void ListUnserved() {
+    if (sources_.unserved == nullptr) return Reply();
+    sources_.unserved->List([self = shared_from_this()](peer::v1::UnservedLogs logs) mutable {
+      *self->answer_.mutable_unserved() = std::move(logs);
+      ReplyAtHome(std::move(self));
+    });
+  }
+
+  static void ReplyAtHome(std::shared_ptr<Inspection> self) {
+    core::Node& node = self->sources_.node();
+    node.control(kHome, [self = std::move(self)](core::Broker&) { self->Reply(); });
   }
 
   void Reply() {
     const std::string& node_id = sources_.node_id;
     for (auto& session : *answer_.mutable_sessions()) session.set_node_id(node_id);
     for (auto& subscription : *answer_.mutable_subscriptions()) subscription.set_node_id(node_id);
+    if (question_.has_publishers()) {
+      for (auto& one : *answer_.mutable_publishers()->mutable_publishers())
+        one.set_node_id(node_id);
+    }
     if (question_.has_disk()) answer_.mutable_disk()->set_node_id(node_id);
     std::exchange(reply_, nullptr)(std::move(answer_));
   }

@@ -40,6 +40,7 @@ void AnswerTopics(const NodeSources& sources, const peer::v1::LookTopics& questi
                 for (size_t i = 0; i < topics.size(); ++i) {
                   peer::v1::TopicNumbers& numbers = *answer.add_topics();
                   Fill(topics[i], sums[i].published, &numbers);
+                  if (sums[i].unserved) *numbers.mutable_unserved() = *sums[i].unserved;
                   if (sums[i].incomplete) answer.set_incomplete(true);
                   const core::Broker::Readers& readers = *sums[i].readers;
                   numbers.set_readers(readers.count);
@@ -124,6 +125,8 @@ void AnswerLook(const NodeSources& sources, OverviewBoard& board,
     case peer::v1::LookQuestion::kHolders:
     case peer::v1::LookQuestion::kDelivery:
     case peer::v1::LookQuestion::kDisk:
+    case peer::v1::LookQuestion::kPublishers:
+    case peer::v1::LookQuestion::kUnserved:
       return Inspect(sources, question, std::move(reply));
     case peer::v1::LookQuestion::kSessionId:
       return LookUpSession(sources, kHome, Whose::kNode, question.session_id(),
@@ -148,6 +151,7 @@ void AddNumbers(const peer::v1::TopicNumbers& numbers, TopicSums* sums) {
                          .per_second = numbers.per_second(),
                          .age = std::chrono::microseconds(numbers.age_us())});
   }
+  if (numbers.has_unserved()) sums->unserved = numbers.unserved();
   core::Broker::Readers readers{.count = numbers.readers(), .behind = numbers.slowest().behind()};
   readers.client_id = numbers.slowest().client_id();
   if (const auto id = ParseSessionId(numbers.slowest().session_id()); id.ok())

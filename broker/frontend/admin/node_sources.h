@@ -24,6 +24,8 @@
 
 namespace belfry::frontend::admin {
 
+class UnservedLogs;
+
 // The store of replay topics on disk.
 struct StoreTotals {
   enum class State : uint8_t { kNone, kServing, kFull, kOffline };
@@ -68,6 +70,8 @@ struct NodeSources {
   std::function<StoreTotals()> store;
   // Which topics have replay. None: none has (tests).
   store::TopicCatalog* topics = nullptr;
+  // None: there is no store (tests).
+  UnservedLogs* unserved = nullptr;
   // The logs of this node, with those of groups that it leads. None: as above.
   const core::ReplayCatalog* logs = nullptr;
   // Changes the settings of a topic on all nodes; `done` on any thread. None: this node has them

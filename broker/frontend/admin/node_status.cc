@@ -58,6 +58,7 @@ v1::NodeStatus NodeStatusOf(const NodeSources& sources) {
   const ClusterCount cluster = CountNodes(sources);
   status.set_cluster_nodes(cluster.nodes);
   status.set_cluster_nodes_up(cluster.up);
+  status.mutable_unlinked_nodes()->Add(cluster.unlinked.begin(), cluster.unlinked.end());
   FillStore(sources.store ? sources.store() : StoreTotals(), *status.mutable_store());
   return status;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/frontend/admin/overview.h"
 
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -38,9 +39,13 @@ LedgerPage PageOf(const core::TopicLedger& ledger, size_t place, Instant now,
   return page;
 }
 
+// The number of slow sessions of each user.
+using SlowByUser = std::map<std::string, uint64_t>;
+constexpr size_t kSlowUsersMax = 1000;
+
 struct SessionPage {
   std::vector<v1::SessionStatus> slowest;
-  uint64_t slow = 0;
+  SlowByUser slow;
   ReplayRanking logs{kOverviewListMax};
   // None: those were all.
   std::optional<core::SessionId> go_on_after;
@@ -52,7 +57,7 @@ SessionPage PageOf(const core::Broker& broker, core::SessionId after) {
   const Instant now = broker.now();
   page.go_on_after = VisitSessions(broker, after, [&](const core::Session& session) {
     v1::SessionStatus status = StatusOf(session, now);
-    page.slow += status.slow() ? 1 : 0;
+    if (status.slow()) ++page.slow[status.principal()];
     ranking.Add(std::move(status));
     session.ForEachBehind(
         kBehindPerLane, [&](const auto& topic, uint64_t behind) { page.logs.Add(topic, behind); });
@@ -128,7 +133,10 @@ class ListGathering : public std::enable_shared_from_this<ListGathering> {
         reactor, [after](const core::Broker& broker) { return PageOf(broker, after); },
         [this, reactor](const SessionPage& page) {
           for (const v1::SessionStatus& session : page.slowest) sessions_.Add(session);
-          overview_.set_slow_sessions_total(overview_.slow_sessions_total() + page.slow);
+          for (const auto& [user, sessions] : page.slow) {
+            overview_.set_slow_sessions_total(overview_.slow_sessions_total() + sessions);
+            if (slow_.size() < kSlowUsersMax || slow_.contains(user)) slow_[user] += sessions;
+          }
           logs_.Add(page.logs);
           if (page.go_on_after) return AskSessions(reactor, *page.go_on_after);
           if (const auto next = After(reactor)) return AskSessions(*next, 0);
@@ -178,6 +186,11 @@ class ListGathering : public std::enable_shared_from_this<ListGathering> {
       session.set_node_id(sources_.node_id);
       *overview_.add_slowest_sessions() = std::move(session);
     }
+    for (const auto& [user, sessions] : slow_) {
+      v1::SlowUser& slow = *overview_.add_slow_users();
+      slow.set_principal(user);
+      slow.set_sessions(sessions);
+    }
     if (sources_.groups) {
       for (v1::GroupStatus& group : sources_.groups()) *overview_.add_groups() = std::move(group);
     }
@@ -190,6 +203,7 @@ class ListGathering : public std::enable_shared_from_this<ListGathering> {
   std::vector<BusiestTopics::Topic> busiest_;
   Ranking<v1::SessionStatus, SlowerSession> sessions_{kOverviewListMax};
   ReplayRanking logs_{kOverviewListMax};
+  SlowByUser slow_;
   v1::Overview overview_;
 };
 

@@ -5,10 +5,14 @@
 #include <tuple>
 #include <utility>
 
+#include "common/topic/group_topics.h"
+
 namespace belfry::frontend::admin {
 namespace {
 
 bool IsBefore(const ReplayRanking::Place& a, const ReplayRanking::Place& b) {
+  const bool is_own = IsOwnTopic(a.topic->name());
+  if (is_own != IsOwnTopic(b.topic->name())) return !is_own;
   if (std::tie(a.behind, a.bytes) != std::tie(b.behind, b.bytes)) {
     return std::tie(a.behind, a.bytes) > std::tie(b.behind, b.bytes);
   }
@@ -18,7 +22,7 @@ bool IsBefore(const ReplayRanking::Place& a, const ReplayRanking::Place& b) {
 }  // namespace
 
 void ReplayRanking::Add(const Ref<const core::ReplayTopic>& topic, uint64_t behind) {
-  Place place{.topic = topic, .behind = behind, .bytes = topic->bytes()};
+  Place place{.topic = topic, .behind = behind, .bytes = topic->bytes() + topic->value_bytes()};
   if (places_.size() == most_ && !IsBefore(place, places_.back())) return;
   const auto there = std::find_if(places_.begin(), places_.end(), [&](const Place& other) {
     return other.topic->name() == topic->name();

@@ -6,6 +6,7 @@
 #include <charconv>
 #include <tuple>
 
+#include "broker/frontend/admin/publisher_status.h"
 #include "common/client_names.h"
 #include "common/duration.h"
 
@@ -54,6 +55,8 @@ v1::SessionStatus StatusOf(const core::Session& session, Instant now) {
     status.set_client_dropped(trail.client_dropped);
   }
   if (session.trail().link_loss_at != Instant()) status.set_lost_on_links(session.lost_on_links());
+  if (auto publishes = PublishesOf(session, now)) *status.mutable_publishes() = *std::move(publishes);
+  status.set_observer(options.observes);
   return status;
 }
 

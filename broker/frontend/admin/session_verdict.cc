@@ -131,6 +131,7 @@ void RefuteAsUnsubscribed(const core::Session& session, const Subscriptions& can
   std::multimap<size_t, v1::NearFilter> nearest;
   for (const core::Subscription* subscription : candidates) {
     const FilterView filter = subscription->filter();
+    if (KindOf(filter) == "mailbox") verdict.set_has_mailbox(true);
     if (filter.kind == FilterKind::kLiteral && KindOf(filter) != "literal") continue;
     const NearMiss miss = NearMissOf(filter, topic);
     v1::NearFilter& near = nearest.emplace(miss.distance, v1::NearFilter())->second;
@@ -147,6 +148,7 @@ void RefuteAsUnsubscribed(const core::Session& session, const Subscriptions& can
                          : fmt::format("none of its subscriptions matches {}", topic),
          has_guess ? verdict.nearest(0).fix() : fmt::format("subscribe to {}", topic));
   if (session.subscriptions() > candidates.size()) {
+    verdict.set_has_mailbox(true);
     verdict.add_notes(fmt::format("only {} of its {} filters were compared for the nearest",
                                   candidates.size(), session.subscriptions()));
   }
@@ -162,6 +164,7 @@ void AddLosses(const core::Session& session, Instant now, v1::DeliveryVerdict& v
     const std::string text = fmt::format("{}, the last {}", what, TimeAgo(now - last));
     if (verdict.reason().empty() && core::SessionTrail::IsRecent(last, now)) {
       Refute(verdict, reason::kDropping, text, fix);
+      verdict.set_uncertain(true);
     } else {
       verdict.add_notes(text);
     }
@@ -245,6 +248,7 @@ v1::DeliveryVerdict VerdictOf(const core::Broker& broker, const core::Session& s
     Refute(verdict, reason::kCutOff,
            "its subscription is not confirmed yet, because some node has not acknowledged it",
            "check the links with belfry cluster");
+    verdict.set_uncertain(true);
   }
   return verdict;
 }

@@ -110,6 +110,7 @@ v1::SubscriptionStatus StatusOf(const core::Session& session,
   status.set_principal(session.user());
   status.set_address(session.options().address);
   status.set_state(session.parked() ? v1::SESSION_STATE_PARKED : v1::SESSION_STATE_ATTENDED);
+  status.set_observer(session.options().observes);
   status.set_pending(subscription.pending());
   if (subscription.lane().is_replay()) {
     status.set_replay(true);

@@ -13,6 +13,7 @@
 #include "broker/api/topic_settings.h"
 #include "broker/frontend/admin/ask_broker.h"
 #include "broker/frontend/admin/session_status.h"
+#include "broker/frontend/admin/unserved_logs.h"
 #include "common/duration.h"
 #include "common/topic/topic.h"
 
@@ -94,6 +95,7 @@ void FillLog(const core::ReplayTopic& topic, v1::TopicLog& log) {
   log.set_head(topic.head());
   log.set_bytes(topic.bytes());
   log.set_values(topic.values());
+  log.set_entry_bytes(topic.value_bytes());
 }
 
 std::string_view SourceName(store::SettingsSource source) {
@@ -151,6 +153,7 @@ v1::TopicStatus StatusOf(const NodeSources& sources, std::string_view topic,
     view.entry = {.topic = sums.elsewhere, .error = sums.not_told};
   }
   FillReplay(view, status);
+  if (sums.unserved) *status.mutable_unserved() = *sums.unserved;
   FillNumbers(sources, sums, status);
   return status;
 }
@@ -171,6 +174,9 @@ void AskReactors(const NodeSources& sources, core::DestinationId home,
                  std::vector<std::string> topics,
                  std::function<void(const std::vector<TopicSums>&)> then) {
   std::vector<TopicSums> sums(topics.size(), TopicSums{.readers = core::Broker::Readers()});
+  for (size_t i = 0; i < topics.size() && sources.unserved != nullptr; ++i) {
+    sums[i].unserved = sources.unserved->Find(topics[i]);
+  }
   auto shared = std::make_shared<const std::vector<std::string>>(std::move(topics));
   AskFrom(0, 0,
           std::make_shared<Gathering>(

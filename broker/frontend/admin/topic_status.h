@@ -31,6 +31,7 @@ struct TopicSums {
   Ref<const core::ReplayTopic> elsewhere{};
   // Why it has not.
   ErrorCode not_told = ErrorCode::kNone;
+  std::optional<v1::UnservedLog> unserved{};
 };
 
 v1::TopicStatus StatusOf(const NodeSources& sources, std::string_view topic, const TopicSums& sums);

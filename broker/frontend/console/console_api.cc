@@ -43,16 +43,18 @@ struct Method {
   Kind kind;
 };
 
-constexpr std::array<Method, 15> kMethods = {{
+constexpr std::array<Method, 17> kMethods = {{
     {"Admin", "ListTopics", Kind::kLook},
     {"Admin", "ListTopicRules", Kind::kLook},
     {"Admin", "ListSessions", Kind::kLook},
     {"Admin", "ListSubscriptions", Kind::kLook},
+    {"Admin", "ListPublishers", Kind::kLook},
     {"Admin", "FindHolders", Kind::kLook},
     {"Admin", "ExplainDelivery", Kind::kLook},
     {"Admin", "GetGroup", Kind::kLook},
     {"Admin", "GetDiskUse", Kind::kLook},
     {"Admin", "ListDeadLetters", Kind::kPayloads},
+    {"Admin", "ListPendingMessages", Kind::kPayloads},
     {"Broker", "Fetch", Kind::kPayloads},
     {"Broker", "Subscribe", Kind::kTail},
     {"Broker", "Publish", Kind::kAction},
@@ -87,9 +89,10 @@ StatusOr<uint64_t> NumberOf(const Query& query, std::string_view name, uint64_t 
 StatusOr<std::unique_ptr<RowWriter>> WriterFor(const Method& method, std::string_view parameters) {
   const StatusOr<Query> query = Query::Parse(parameters);
   if (!query.ok()) return query.status();
-  const Status known = method.name == "ListTopics"
-                           ? query->Check(method.name, {}, {"limit", "sort", "depth"})
-                           : query->Check(method.name, {}, {"limit", "payload_bytes"});
+  const Status known =
+      method.name == "ListTopics"     ? query->Check(method.name, {}, {"limit", "sort", "depth"})
+      : method.name == "ListSessions" ? query->Check(method.name, {}, {"limit", "sort", "match"})
+                                      : query->Check(method.name, {}, {"limit", "payload_bytes"});
   const auto limit = NumberOf(*query, "limit", kRowsMax, kRowsMax);
   const auto depth = NumberOf(*query, "depth", 0, UINT8_MAX);
   const auto bytes = NumberOf(*query, "payload_bytes", kUsualPayloadBytes, UINT32_MAX);
@@ -97,11 +100,18 @@ StatusOr<std::unique_ptr<RowWriter>> WriterFor(const Method& method, std::string
     if (!status.ok()) return status;
   }
   if (method.kind == Kind::kTail) return std::make_unique<TailSampler>(*bytes);
-  if (!query->Has("sort") && *depth == 0) {
+  if (!query->Has("sort") && !query->Has("match") && *depth == 0) {
     return MakeListWriter(PrototypeOf(DescriptorOf(method).output_type()), *limit, *bytes);
   }
-  const auto* const sort = std::ranges::find(kTopicSorts, query->Find("sort").value_or("name"),
-                                             [](const auto& named) { return named.first; });
+  const std::string order(query->Find("sort").value_or("name"));
+  const auto name_of = [](const auto& named) { return named.first; };
+  if (method.name == "ListSessions") {
+    const auto* const sort = std::ranges::find(kSessionSorts, order, name_of);
+    if (sort == kSessionSorts.end()) return InvalidArgument("sessions have no such order");
+    return MakeSessionOrderWriter(sort->second, std::string(query->Find("match").value_or("")),
+                                  *limit);
+  }
+  const auto* const sort = std::ranges::find(kTopicSorts, order, name_of);
   if (sort == kTopicSorts.end()) return InvalidArgument("topics have no such order");
   return MakeTopicOrderWriter({sort->second, static_cast<uint32_t>(*depth), *limit});
 }

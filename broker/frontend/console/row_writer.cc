@@ -3,13 +3,19 @@
 
 #include <fmt/format.h>
 
+#include <utility>
 #include <vector>
 
 #include "broker/frontend/admin/message_json.h"
+#include "common/admin/session_order.h"
 #include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::console {
 namespace {
+
+void AppendScanned(uint64_t scanned, std::string& lines) {
+  lines += fmt::format("{{\"scanned\":{}}}\n", scanned);
+}
 
 class ListWriter final : public RowWriter {
  public:
@@ -43,7 +49,7 @@ class TopicOrderWriter final : public RowWriter {
     ++scanned_;
     order_.Add(topic_);
   }
-  void Tick(std::string& lines) override { lines += fmt::format("{{\"scanned\":{}}}\n", scanned_); }
+  void Tick(std::string& lines) override { AppendScanned(scanned_, lines); }
   void End(std::string& lines) override {
     Tick(lines);
     std::vector<TopicTotal> totals = order_.Take();
@@ -64,6 +70,35 @@ class TopicOrderWriter final : public RowWriter {
   bool more_ = false;
 };
 
+class SessionOrderWriter final : public RowWriter {
+ public:
+  SessionOrderWriter(SessionSort sort, std::string match, uint64_t limit)
+      : match_(std::move(match)), limit_(limit), order_(limit + 1, {sort}) {}
+
+  void Add(std::string_view message, Instant /*now*/, std::string& lines) override {
+    v1::SessionStatus session;
+    if (!rpc::ParseMessage(message, session).ok()) return;
+    if (session.missing_nodes_size() != 0) return AppendItem(session, 0, lines);
+    ++scanned_;
+    if (Mentions(session, match_)) order_.Add(std::move(session));
+  }
+  void Tick(std::string& lines) override { AppendScanned(scanned_, lines); }
+  void End(std::string& lines) override {
+    std::vector<v1::SessionStatus> sessions = order_.Take();
+    more_ = sessions.size() > limit_;
+    if (more_) sessions.pop_back();
+    for (const v1::SessionStatus& session : sessions) AppendItem(session, 0, lines);
+  }
+  bool more() const override { return more_; }
+
+ private:
+  const std::string match_;
+  const uint64_t limit_;
+  SessionOrder order_;
+  uint64_t scanned_ = 0;
+  bool more_ = false;
+};
+
 }  // namespace
 
 void AppendItem(const google::protobuf::Message& item, size_t payload_bytes_max,
@@ -78,6 +113,11 @@ std::unique_ptr<RowWriter> MakeListWriter(const google::protobuf::Message& proto
 
 std::unique_ptr<RowWriter> MakeTopicOrderWriter(const TopicOrder::Options& options) {
   return std::make_unique<TopicOrderWriter>(options);
+}
+
+std::unique_ptr<RowWriter> MakeSessionOrderWriter(SessionSort sort, std::string match,
+                                                  uint64_t limit) {
+  return std::make_unique<SessionOrderWriter>(sort, std::move(match), limit);
 }
 
 }  // namespace belfry::frontend::console

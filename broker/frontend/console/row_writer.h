@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/admin/session_sort.h"
 #include "common/admin/topic_order.h"
 #include "common/clock.h"
 
@@ -47,5 +48,8 @@ std::unique_ptr<RowWriter> MakeListWriter(const google::protobuf::Message& proto
 // The answer of ListTopics in another order. Each item is {"topics":N,"sums":TopicStatus}, except
 // the one that names missing nodes.
 std::unique_ptr<RowWriter> MakeTopicOrderWriter(const TopicOrder::Options& options);
+// The first `limit` sessions of ListSessions that mention `match`, in this order.
+std::unique_ptr<RowWriter> MakeSessionOrderWriter(SessionSort sort, std::string match,
+                                                  uint64_t limit);
 
 }  // namespace belfry::frontend::console

@@ -15,6 +15,12 @@
 namespace belfry::frontend::grpc {
 namespace {
 
+Status TooOld(const v1::GroupReply& reply, std::string_view what) {
+  return FailedPrecondition(
+      fmt::format("node {} runs the consumer group, and is too old to {}; upgrade it",
+                  reply.status().node_id(), what));
+}
+
 // On the wire a unary call is a stream of one response. Unlike a Responder, this handler is
 // destroyed with its call, and so is the GroupCall.
 class GroupCallHandler final : public rpc::CallHandler {
@@ -22,12 +28,17 @@ class GroupCallHandler final : public rpc::CallHandler {
   GroupCallHandler(const ServiceContext& context, rpc::Call& call, v1::GroupRequest request)
       : caller_(context.CallerOf(call)) {
     const bool needs_letters = request.kind() > v1::GroupRequest::KIND_RETRY;
-    group_call_.emplace(caller_, std::move(request), Duration(0),
-                        [&call, needs_letters](const v1::GroupReply& reply) {
-                          const Status status = StatusOfReply(reply, needs_letters);
-                          if (status.ok()) rpc::WriteMessage(call, reply.status());
-                          call.Finish(status);
-                        });
+    const bool lists = request.has_list_pending();
+    const bool needs_pending = lists || request.has_message();
+    group_call_.emplace(caller_, std::move(request), Duration(0), [=, &call](const auto& reply) {
+      Status status = StatusOfReply(reply, needs_letters && !needs_pending);
+      if (status.ok() && needs_pending && !reply.knows_pending()) {
+        status = TooOld(reply, "list or change pending messages");
+      }
+      if (status.ok() && lists) rpc::WriteMessage(call, reply.pending());
+      if (status.ok() && !lists) rpc::WriteMessage(call, reply.status());
+      call.Finish(status);
+    });
   }
   void OnMessage(std::string_view /*message*/) override {}
   void OnClosed(const Status& /*how*/) override { group_call_.reset(); }
@@ -52,10 +63,12 @@ std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
       v1::GroupRequest::KIND_SET,           v1::GroupRequest::KIND_REPLAY,
       v1::GroupRequest::KIND_DELETE,        v1::GroupRequest::KIND_RETRY,
       v1::GroupRequest::KIND_RETRY_LETTERS, v1::GroupRequest::KIND_DISCARD_LETTERS,
-      v1::GroupRequest::KIND_DISCARD_ALL};
+      v1::GroupRequest::KIND_DISCARD_ALL,   v1::GroupRequest::KIND_REDELIVER,
+      v1::GroupRequest::KIND_DEAD_LETTER};
   static_assert(kKinds.size() == Change::Action_ARRAYSIZE);
   request.set_kind(kKinds.at(change.action()));
   *request.mutable_letters() = change.letters();
+  if (change.has_message()) *request.mutable_message() = change.message();
   if (change.action() == Change::ACTION_SET) {
     request.set_filter(change.filter());
     *request.mutable_settings() = change.settings();
@@ -74,10 +87,7 @@ Status StatusOfReply(const v1::GroupReply& reply, bool needs_letters) {
   switch (code) {
     case ErrorCode::kNone:
       if (reply.knows_letters() || !needs_letters) return {};
-      return FailedPrecondition(fmt::format(
-          "node {} runs the consumer group, and is too old to list, pick or discard dead letters; "
-          "upgrade it",
-          reply.status().node_id()));
+      return TooOld(reply, "list, pick or discard dead letters");
     case ErrorCode::kNoGroup:
       return NotFound(reply.error_text());
     case ErrorCode::kBadGroup:
@@ -104,6 +114,15 @@ void AddGroupCalls(rpc::ServiceTable& table, const ServiceContext& context) {
       table, "/belfry.v1.Admin/ChangeGroup", {},
       [&context](const v1::ChangeGroupRequest& change, rpc::Call& call) {
         return ChangeGroup(context, change, call);
+      });
+  rpc::AddServerStreaming<v1::ListPendingMessagesRequest>(
+      table, "/belfry.v1.Admin/ListPendingMessages", {},
+      [&context](const v1::ListPendingMessagesRequest& list, rpc::Call& call) {
+        v1::GroupRequest request;
+        request.set_kind(v1::GroupRequest::KIND_SHOW);
+        request.set_group(list.group());
+        *request.mutable_list_pending() = list;
+        return std::make_unique<GroupCallHandler>(context, call, std::move(request));
       });
   rpc::AddServerStreaming<v1::ListDeadLettersRequest>(
       table, "/belfry.v1.Admin/ListDeadLetters", {},

@@ -11,6 +11,7 @@
 #include "broker/frontend/admin/delivery_explanation.h"
 #include "broker/frontend/admin/inspection.h"
 #include "broker/frontend/admin/permission.h"
+#include "broker/frontend/admin/publisher_status.h"
 #include "common/client_names.h"
 #include "common/topic/channel.h"
 #include "net/rpc/refused_call.h"
@@ -186,6 +187,26 @@ void FindHolders(const ServiceContext& context, const v1::FindHoldersRequest& re
   });
 }
 
+void ListPublishers(const ServiceContext& context, const v1::ListPublishersRequest& request,
+                    const rpc::Responder<v1::ListPublishersResponse>& responder) {
+  const rpc::Call& call = *responder.call();
+  Status may = request.topic().empty() ? Status() : MayInspectTopic(call, request.topic());
+  if (request.client().size() > kTopicBytesMax) may = InvalidArgument("the client is too long");
+  if (!may.ok()) return responder.Fail(may);
+  LookQuestion question;
+  peer::v1::LookPublishers& asked = *question.mutable_publishers();
+  *asked.mutable_request() = request;
+  if (call.peer().login != nullptr) asked.set_user(call.peer().login->Current()->user());
+  asked.set_sees_others(admin::Permission(call.peer().login).SeesOthers());
+  AskAllNodes(context, question, responder, [](const auto& nodes, admin::Permission& /*unused*/) {
+    v1::ListPublishersResponse list;
+    for (const auto& [node_id, answer] : nodes.answers) {
+      admin::MergePublishers(answer.publishers(), list);
+    }
+    return list;
+  });
+}
+
 void ExplainDelivery(const ServiceContext& context, const v1::ExplainDeliveryRequest& request,
                      const rpc::Responder<v1::DeliveryExplanation>& responder) {
   const rpc::Call& call = *responder.call();
@@ -232,6 +253,11 @@ void AddInspectionCalls(rpc::ServiceTable& table, const ServiceContext& context)
       table, "/belfry.v1.Admin/FindHolders", {},
       [&context](const v1::FindHoldersRequest& request, const auto& responder) {
         FindHolders(context, request, responder);
+      });
+  rpc::AddUnary<v1::ListPublishersRequest, v1::ListPublishersResponse>(
+      table, "/belfry.v1.Admin/ListPublishers", {},
+      [&context](const v1::ListPublishersRequest& request, const auto& responder) {
+        ListPublishers(context, request, responder);
       });
   rpc::AddUnary<v1::ExplainDeliveryRequest, v1::DeliveryExplanation>(
       table, "/belfry.v1.Admin/ExplainDelivery", {},

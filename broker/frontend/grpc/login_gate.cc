@@ -60,6 +60,8 @@ constexpr Method kMethods[] = {
     {"/belfry.v1.Admin/KickSession", Need::kAdministerAll},
     {"/belfry.v1.Admin/ListSubscriptions", Need::kOperateAny, /*streams=*/true},
     {"/belfry.v1.Admin/FindHolders", Need::kLogin},
+    {"/belfry.v1.Admin/ListPublishers", Need::kOperateAny},
+    {"/belfry.v1.Admin/ListPendingMessages", Need::kOperateAny},
     {"/belfry.v1.Admin/ExplainDelivery", Need::kOperateAny},
     {"/belfry.v1.Admin/ListTopicRules", Need::kOperateAny, /*streams=*/true},
     {"/belfry.v1.Admin/GetDiskUse", Need::kOperateAll},

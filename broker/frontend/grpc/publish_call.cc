@@ -6,11 +6,13 @@
 #include "broker/frontend/grpc/convert.h"
 #include "broker/frontend/grpc/entry_limits.h"
 #include "broker/frontend/grpc/publish_decoder.h"
+#include "common/client_names.h"
 #include "net/rpc/typed_method.h"
 
 namespace belfry::frontend::grpc {
 PublishCall::PublishCall(const ServiceContext& context, rpc::Call& call)
     : caller_(context.CallerOf(call)), call_(call) {
+  caller_.Name(call.Metadata("user-agent") == kConsoleAgent ? "console" : "publish-call");
   caller_.broker().JoinIntake(*this);
 }
 

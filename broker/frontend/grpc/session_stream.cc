@@ -228,6 +228,7 @@ void SessionStream::BeginSession(const v1::Hello& hello) {
         WithHomeRegion(NewResumeToken(), hello.resume_token(), context_.endpoints.Get()->region);
     options.reconnected = !hello.resume_token().empty();
     options.cuts_through = true;
+    options.observes = hello.observer();
     options.last_token = hello.resume_token();
     options.last_frames = hello.received_through();
     options.heartbeat = context_.heartbeat;
@@ -332,6 +333,7 @@ void SessionStream::SendWelcome(bool resumed) {
   welcome.set_grace_ms(static_cast<uint32_t>(ToMilliseconds(limits.grace)));
   welcome.set_login_ends_ms(LoginEndsMs());
   welcome.set_idempotency_keys(true);
+  welcome.set_observer(session_->options().observes);
   welcome.set_user(session_->options().principal);
   welcome.mutable_limits()->set_payload_bytes(limits.payload_bytes_max);
   welcome.mutable_limits()->set_topic_bytes(static_cast<uint32_t>(limits.topic_bytes_max));

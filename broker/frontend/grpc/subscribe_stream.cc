@@ -39,7 +39,8 @@ SubscribeStream::SubscribeStream(const ServiceContext& context, const v1::Subscr
   session_ = caller_.OpenStream(*this,
                                 {.client_id = is_console ? "console" : "subscribe-call",
                                  .reconnected = request.reconnected(),
-                                 .heartbeat = std::chrono::milliseconds(request.heartbeat_ms())},
+                                 .heartbeat = std::chrono::milliseconds(request.heartbeat_ms()),
+                                 .observes = is_console || request.observer()},
                                 &refused);
   if (session_ == nullptr) {
     End(refused);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "broker/frontend/admin/ask_broker.h"
+#include "broker/frontend/admin/inspection.h"
 #include "broker/frontend/admin/topic_status.h"
 #include "common/topic/client_topics.h"
 #include "common/topic/group_topics.h"
@@ -39,7 +40,7 @@ TopicList::TopicList(const ServiceContext& context, const v1::ListTopicsRequest&
     batch_.set_bytes_max(std::min(batch_bytes_max, request.limit() * kUsualTopicBytes));
   }
   if (request.cluster()) others_ = admin::OthersOf(context);
-  GatherLiterals();
+  AskUnserved();
 }
 
 void TopicList::OnWritable() {
@@ -56,6 +57,31 @@ void TopicList::Later(void (TopicList::*step)()) {
 }
 
 // ---- looking
+
+void TopicList::AskUnserved() {
+  peer::v1::LookQuestion question;
+  question.mutable_unserved();
+  std::vector<std::string> nodes = others_.ids;
+  nodes.push_back(context_.node_id);
+  unserved_awaited_ = nodes.size();
+  for (const std::string& node_id : nodes) {
+    admin::InspectNode(context_, home().self(), node_id, question,
+                       [node_id, weak = std::weak_ptr(self_)](const peer::v1::LookAnswer* answer) {
+                         const auto self = weak.lock();
+                         if (self != nullptr && !(*self)->ended_) (*self)->OnUnserved(node_id, answer);
+                       });
+  }
+}
+
+void TopicList::OnUnserved(const std::string& node_id, const peer::v1::LookAnswer* answer) {
+  if (answer == nullptr) {
+    others_.missing.push_back(admin::Silent(node_id));
+    std::erase(others_.ids, node_id);
+  } else {
+    for (const auto& one : answer->unserved().logs()) unserved_.emplace(one.topic(), one.log());
+  }
+  if (--unserved_awaited_ == 0) GatherLiterals();
+}
 
 void TopicList::ForgetLogs() {
   auto log = elsewhere_.begin();
@@ -84,6 +110,9 @@ void TopicList::GatherLiterals() {
   }
   const bool all = names_.empty() && part_ == core::InterestTable::kParts;
   if (!all) return Later(&TopicList::GatherLiterals);
+  for (const auto& [topic, log] : unserved_) {
+    if (batch_.range().Holds(topic)) batch_.Add(topic);
+  }
   AskCatalog();
 }
 
@@ -203,6 +232,7 @@ void TopicList::Write() {
     if (left_ != 0 && batch_.TakeFirst(&name, &published)) {
       if (!permission_.SeesTopic(name)) continue;
       admin::TopicSums sums{.published = published, .incomplete = incomplete_};
+      if (const auto log = unserved_.find(name); log != unserved_.end()) sums.unserved = log->second;
       const auto log = elsewhere_.find(name);
       if (log != elsewhere_.end()) {
         sums.elsewhere = log->second;

@@ -3,8 +3,9 @@
 // Admin.ListTopics: subscribed topics, those with a log and those published to lately, sorted,
 // however many there are, within a bounded memory. In rounds: the node's indexes are searched
 // for the next topics with the filter's prefix (topic_batch.h), which are then written as the
-// reader takes them. A round has some fifty thousand topics, or about the request's limit. Looking
-// and writing go in steps of under a millisecond, or of a few with a million literal filters.
+// reader takes them. Logs that are not served are asked for once, before. A round has some fifty
+// thousand topics, or about the request's limit. Looking and writing go in steps of under a
+// millisecond, or of a few with a million literal filters.
 //
 //     GatherLiterals ─▶ AskCatalog ─▶ AskLedger, reactor by reactor ─▶ AskOther, node by node ─▶
 //           ▲                                                          Write ─▶ end
@@ -15,6 +16,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,6 +51,9 @@ class TopicList final : public rpc::CallHandler {
  private:
   // Runs the step in another turn, if the list is still there.
   void Later(void (TopicList::*step)());
+  // Asks this node and the others at once, and then begins the first round.
+  void AskUnserved();
+  void OnUnserved(const std::string& node_id, const peer::v1::LookAnswer* answer);
   // Frees the handles that the last round has left, and begins the next round.
   void ForgetLogs();
   void GatherLiterals();
@@ -86,6 +91,8 @@ class TopicList final : public rpc::CallHandler {
   bool lacks_logs_ = false;
   // Those that other nodes keep, as they have told. The views are the logs' own.
   TopicMap<Ref<const core::ReplayTopic>, std::string_view> elsewhere_;
+  std::map<std::string, v1::UnservedLog> unserved_;
+  size_t unserved_awaited_ = 0;
   bool incomplete_ = false;
   // For the reader to take what is written.
   bool waiting_ = false;

@@ -61,6 +61,7 @@ class ApiRequest final : public belfry::http::Handler {
       return Refuse(401, problem);
     }
     caller_.emplace(context_, context_.broker(reactor()), peer, app_->login);
+    caller_->Name("pusher-api");
     Route(DecodedPath(of_app.substr(id.size())), *query);
   }
   void OnRoom() override {}

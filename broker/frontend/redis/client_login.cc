@@ -11,6 +11,7 @@ ClientLogin::ClientLogin(const RedisContext& context, core::Broker& broker,
       peer_(peer),
       on_answer_(std::move(on_answer)),
       caller_(context.shared, broker, peer, nullptr) {
+  caller_.Name("redis");
   Reset();
 }
 

@@ -152,6 +152,7 @@ void Conversation::ClientSetName(Arguments arguments) {
 
 void Conversation::SetName(std::string_view name) {
   name_ = name;
+  login_.caller().Name(ClientName());
   ForwardSilently({"CLIENT", "SETNAME", name});
 }
 
@@ -170,6 +171,7 @@ void Conversation::ClientSetInfo(Arguments arguments) {
     return ReplyError(std::move(problem));
   }
   (is_name ? library_ : library_version_) = arguments[3];
+  login_.caller().Name(ClientName());
   ReplyOk();
 }
 
@@ -277,6 +279,7 @@ void Conversation::Reset(Arguments) {
   watches_ = watch_lost_ = cannot_confirm_ = false;
   database_ = context_.upstream == nullptr ? 0 : context_.upstream->options().database;
   name_.clear();
+  login_.caller().Name(ClientName());
   resp_ = Resp::k2;
   if (replies_ != Replies::kSkip) replies_ = Replies::kOn;
   login_.Reset();

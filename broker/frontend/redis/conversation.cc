@@ -318,9 +318,13 @@ bool Conversation::OpenSession() {
   return session_ != nullptr;
 }
 
-std::string Conversation::SessionName() const {
+std::string_view Conversation::ClientName() const {
   const std::string& name = name_.empty() ? library_ : name_;
-  return fmt::format("{}@{}", name.empty() ? "redis" : name, peer_.address);
+  return name.empty() ? std::string_view("redis") : name;
+}
+
+std::string Conversation::SessionName() const {
+  return fmt::format("{}@{}", ClientName(), peer_.address);
 }
 
 void Conversation::EndSession() {

@@ -235,6 +235,7 @@ class Conversation final : public core::SessionSink,
   void EndSession();
   // Each connection is a client of its own, whatever it calls itself.
   std::string SessionName() const;
+  std::string_view ClientName() const;
   // Once the client has read what it was told, and after `patience` in any case.
   void Leave(Duration patience);
   void OnIntake(bool open) override;

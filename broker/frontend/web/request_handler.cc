@@ -217,6 +217,7 @@ void RequestHandler::OnLogin(const Result& result) {
     return Answer(std::move(response));
   }
   caller_.emplace(client_.context.shared, client_.broker, client_.connection.peer(), *result);
+  caller_->Name("http");
   Route();
 }
 

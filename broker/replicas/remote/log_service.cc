@@ -400,6 +400,7 @@ LogsAnswer LogService::NextPart() {
     log.set_last_commit(topic.last_commit());
     log.set_bytes(topic.bytes());
     log.set_values(topic.values());
+    log.set_value_bytes(topic.value_bytes());
     log.set_begin(topic.begin());
     SetRemoved(topic, *log.mutable_removed());
     for (const core::PastEpoch& earlier : topic.past()) {

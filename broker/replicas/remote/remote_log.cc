@@ -135,23 +135,25 @@ void RemoteLog::Append(core::Append append) {
   const size_t bytes = append.bytes();
   if (append_bytes_.fetch_add(bytes) > kAppendBytesMax) {
     append_bytes_.fetch_sub(bytes);
-    return Settle(append.owner, {.parts = PartsOf(append.sequences, ErrorCode::kStoreBusy)});
+    return Settle(append.owner, {.parts = PartsOf(append.sequences, ErrorCode::kStoreBusy),
+                                 .topic = append.topic});
   }
   LogRequest request;
   request.id = NextId();
   // The log knows a producer's messages again, and no others.
   request.kind =
       append.producer_id.empty() ? LogRequest::Kind::kChangeOnce : LogRequest::Kind::kChange;
-  request.done = [this, bytes, owner = append.owner,
+  request.done = [this, bytes, owner = append.owner, topic = append.topic,
                   sequences = append.sequences](const LogsAnswer& answer) {
     append_bytes_.fetch_sub(bytes);
     ErrorCode error = ErrorOf(answer);
     if (error == ErrorCode::kNone) {
       core::SettledAppend settled = SettledOf(answer.settled());
+      settled.topic = topic;
       if (Cover(settled.parts, sequences)) return Settle(owner, std::move(settled));
       error = ErrorCode::kOwnerLost;
     }
-    Settle(owner, {.parts = PartsOf(sequences, error)});
+    Settle(owner, {.parts = PartsOf(sequences, error), .topic = topic});
   };
   request.topic = append.topic;
   request.tenure = append.tenure;
@@ -264,6 +266,7 @@ Ref<const ReplayTopic> RemoteLog::HandleOf(const peer::v1::LogListing::Log& log)
   handle->Commit(log.head(), log.last_commit());
   handle->SetBytes(log.bytes());
   handle->SetValues(log.values());
+  handle->SetValueBytes(log.value_bytes());
   if (log.forgotten()) handle->Forget();
   return handle;
 }
@@ -282,6 +285,7 @@ Ref<const ReplayTopic> RemoteLog::Adopt(const ReplayTopic& topic) {
   handle->Commit(head, topic.last_commit());
   handle->SetBytes(topic.bytes());
   handle->SetValues(topic.values());
+  handle->SetValueBytes(topic.value_bytes());
   return handle;
 }
 

@@ -124,6 +124,11 @@ struct BELFRY_OPTIONS ClientOptions {
 
   // For the library; leave it as it is.
   OptionsLayout<ClientOptions> layout{};
+
+  // The client's subscriptions count as no subscriber, in publish results or for requests. An
+  // observer cannot make requests, join, hold leases or work in a group. Needs a broker of 0.6 or
+  // later.
+  bool observer = false;
 };
 
 }  // namespace belfry

@@ -107,5 +107,21 @@ TEST(NodeReport, NamesTheClusterAndHowMuchOfItIsUp) {
   EXPECT_THAT(NodeJson(node, ""), HasSubstr(R"("cluster_nodes":3,"cluster_nodes_up":2)"));
 }
 
+TEST(ClusterReport, ACutCountsBetweenNodesThatAreUpAndFromEitherEnd) {
+  v1::ListNodesResponse cluster;
+  for (const auto& [node_id, state] :
+       {std::pair("a", "self"), {"b", "up"}, {"c", "drained"}, {"d", "down"}}) {
+    v1::ClusterNode& node = *cluster.add_nodes();
+    node.set_node_id(node_id);
+    node.set_state(state);
+  }
+  v1::Overview overview;
+  v1::NodeStatus& b = *overview.add_statuses();
+  b.set_node_id("b");
+  b.add_unlinked_nodes("c");
+  b.add_unlinked_nodes("d");
+  EXPECT_EQ(LinksBetweenOthers(cluster, overview), (MissingLinks{{"b", {"c"}}, {"c", {"b"}}}));
+}
+
 }  // namespace
 }  // namespace belfry::cli

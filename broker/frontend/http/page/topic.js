@@ -55,7 +55,7 @@ function stateOf(topic) {
     ["Entries", log && settings.keys > 0 && `${count(log.values)} of up to ${plural(settings.keys, "key")}`, log?.values >= settings.keys && "warn"],
     ["Readers", log?.readers > 0 && count(log.readers) + (log.slowest ? "" : ", all up to date")],
     ["Slowest reader", log?.slowest && [link("session", log.slowest.session_id, log.slowest.client_id), `, ${plural(log.slowest.behind, "message")} behind`], "warn"],
-    [settings.replicas > 1 ? "Leader" : "Stored on", owner && ["node ", link("node", owner), !log && !topic.problem && ", which has no log for this topic yet"]],
+    [settings.replicas > 1 ? (topic.problem ? "Last known leader" : "Leader") : "Stored on", owner && ["node ", link("node", owner), !log && !topic.problem && ", which has no log for this topic yet"]],
   ]);
 }
 

@@ -2,7 +2,8 @@
 belfry_test(core_test
   SOURCES broker_test.cc message/delivery_timer_test.cc message/gap_test.cc message/record_test.cc message/value_change_test.cc
           node/known_interest_test.cc routing/match_cache_test.cc
-          node/session_directory_test.cc publishing/publish_test.cc publishing/topic_ledger_test.cc
+          node/session_directory_test.cc publishing/publish_test.cc publishing/publisher_ledger_test.cc
+          publishing/topic_ledger_test.cc
           session/live_lane_test.cc session/memory_shedding_test.cc session/sent_frames_test.cc
           session/session_resume_test.cc session/session_test.cc session/topic_shares_test.cc
   THREADS message/memory_budget_test.cc message/parcel_builder_test.cc node/interest_table_test.cc
