@@ -76,7 +76,8 @@ class AdminCommand(CommandCase):
         eventually("one message is removed", lambda: self.json_of("topic", "show", "orders.eu")["floor"] == 1)
         self.assertIn("add --yes", self.fails(2, "topic", "delete", "orders.eu"))
         self.assertEqual(self.json_of("topic", "delete", "orders.eu", "--yes"),
-                         {"topic": "orders.eu", "deleted": True, "messages": 2, "bytes": mock.ANY, "values": 0})
+                         {"topic": "orders.eu", "deleted": True, "messages": 2, "bytes": mock.ANY, "values": 0,
+                          "entry_bytes": 0})
         self.assertEqual(self.json_of("topic", "show", "orders.eu")["replay"], "none")
         self.assertIn("nothing to delete", self.fails(1, "topic", "delete", "orders.eu", "--yes"))
         self.ok("topic", "set", "orders.*", "--wildcard", "--replay", "disk")

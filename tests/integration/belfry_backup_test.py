@@ -69,7 +69,7 @@ class Backup(CommandCase):
 
     def test_while_messages_come(self):
         self.start_broker(config=self.config)
-        writer = self.stage.run("belfry", "pub", "log.a", "x", "--count", "1000000", "--ack", "stored",
+        writer = self.stage.run("belfry", "pub", "log.a", "x", "--count", "100000000", "--ack", "stored",
                                 env=self.environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         eventually("some are stored", lambda: self.head() > 100)
         self.ok("backup", str(self.backup))

@@ -34,7 +34,8 @@ class Delete(DeleteCase):
         self.assertEqual(sorted(self.ok("topic", "delete", "jobs.*.1", "--yes").splitlines()),
                          ["deleted: topic jobs.a.1", "deleted: topic jobs.b.1"])
         self.assertEqual(self.json_of("topic", "delete", "jobs.>", "--yes"),
-                         {"topic": "jobs.b.2", "deleted": True, "messages": 1, "bytes": 24, "values": 0})
+                         {"topic": "jobs.b.2", "deleted": True, "messages": 1, "bytes": 24, "values": 0,
+                          "entry_bytes": 0})
         self.assertEqual(self.logs(), ["orders.eu"])
         again = self.belfry("topic", "delete", "jobs.>", "--yes", "--json")
         self.assertEqual((again.returncode, again.stdout), (0, b""))
@@ -56,7 +57,7 @@ class Delete(DeleteCase):
             command = self.stage.run("belfry", "topic", "delete", "jobs.>", env=self.environment, stdin=theirs,
                                      stdout=theirs, stderr=theirs)
             self.assertEqual((command.wait(), self.logs()), (code, left))
-            self.assertIn(b"jobs.> (3 now)", os.read(ours, 4096))
+            self.assertIn(b"3 topics under jobs.> (jobs.a.1, jobs.b.1, jobs.b.2) with 3 messages", os.read(ours, 4096))
 
     def test_literal_and_invalid_filters_delete_nothing_else(self):
         self.ok("pub", "jobs.*", "x", "--literal", "--ack", "stored")

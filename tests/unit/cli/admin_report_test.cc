@@ -24,7 +24,7 @@ TEST(SessionReport, Json) {
       R"("queued_messages":3,"queued_bytes":4096,"oldest_ms":1500,)"
       R"("unacknowledged_bytes":5,"delivered":6,"dropped":7,"age_ms":8000,"parked_ms":900,)"
       R"("incarnation":"18446744073709551615","node":"south",)"
- R"("client_queued":null,"client_dropped":null})");
+ R"("client_queued":null,"client_dropped":null,"observer":false,"publishes":null})");
   v1::SessionStatus quiet;
   quiet.set_principal("mayor");
   const std::string json = SessionJson(quiet);
@@ -67,7 +67,8 @@ TEST(TopicReport, Json) {
       R"("messages_in_per_s":0.6,"last_published":"2023-11-14T22:13:20.000000Z",)"
       R"("incomplete":true,"replay":"none","durability":"sync","retain_age_ms":0,)"
       R"("retain_bytes":0,"retain_messages":0,"keys":0,"settings_from":"default","settings_filter":null,)"
-      R"("epoch":null,"floor":null,"head":null,"bytes":null,"values":null,"readers":null,"slowest_behind":null,)"
+      R"("epoch":null,"floor":null,"head":null,"bytes":null,"values":null,)"
+      R"("entry_bytes":null,"unserved_bytes":0,"total_bytes":0,"readers":null,"slowest_behind":null,)"
       R"("slowest_session":null,"slowest_client":null,"problem":null,"owner":null,"replicas":1,"leader":null})");
   EXPECT_NE(TopicJson(v1::TopicStatus()).find(R"("last_published":null)"), std::string::npos);
 }
@@ -124,7 +125,8 @@ TEST(TopicReport, OfATopicThatKeepsMessages) {
       TopicJson(topic).find(
           R"("replay":"disk","durability":"async","retain_age_ms":86400000,)"
           R"("retain_bytes":1048576,"retain_messages":1,"keys":0,"settings_from":"configuration","settings_filter":"orders*",)"
-          R"("epoch":"00c5a80f3b9e2d17","floor":3,"head":10,"bytes":2048,"values":0,"readers":2,)"
+          R"("epoch":"00c5a80f3b9e2d17","floor":3,"head":10,"bytes":2048,"values":0,)"
+          R"("entry_bytes":0,"unserved_bytes":0,"total_bytes":2048,"readers":2,)"
           R"("slowest_behind":7,"slowest_session":"00c5","slowest_client":"slow","problem":null,"owner":null,"replicas":1,"leader":null})"),
       std::string::npos)
       << TopicJson(topic);

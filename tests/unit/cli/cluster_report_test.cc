@@ -35,7 +35,7 @@ TEST(ClusterReport, Json) {
   EXPECT_EQ(ClusterNodeJson(Self()),
             R"({"node":"bell-1","state":"self","peer_address":"127.0.0.1:7451",)"
             R"("client_address":"127.0.0.1:7450","problem":null,"sending":null,"receiving":null,)"
-            R"("copies":null,"region":null,"zone":null})");
+            R"("copies":null,"region":null,"zone":null,"unlinked_nodes":[]})");
   EXPECT_EQ(ClusterNodeJson(Other()),
             R"({"node":"bell-2","state":"joining","peer_address":"127.0.0.1:7461",)"
             R"("client_address":null,"problem":"connection refused",)"
@@ -44,7 +44,7 @@ TEST(ClusterReport, Json) {
             R"("uncompressed_bytes":0,"compressed_bytes":0,"entry_node":null},)"
             R"("receiving":{"state":"down","since_ms":4000,"received":17,"interest_lag_ms":18},)"
             R"("copies":{"groups":16,"whole":13,"leads":5,"leaves":0,"to_lead":0},)"
-            R"("region":null,"zone":null})");
+            R"("region":null,"zone":null,"unlinked_nodes":[]})");
   EXPECT_THAT(NodeShowJson(Self(), NodeJson({}, "")), HasSubstr(R"("status":{"node":)"));
   EXPECT_THAT(NodeShowJson(Other(), ""), HasSubstr(R"("status":null})"));
 }

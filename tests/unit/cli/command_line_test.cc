@@ -440,7 +440,7 @@ TEST(CommandLine, AWordThatOnlyBeginsLikeHelpIsAnError) {
 
 TEST(CommandLine, EveryCommandHasHelpWithAnExample) {
   const CommandReference belfry = ReadCommandReference();
-  EXPECT_EQ(belfry.commands.size(), 32u);
+  EXPECT_EQ(belfry.commands.size(), 33u);
   ExpectHelpWithAnExample(belfry);
 }
 

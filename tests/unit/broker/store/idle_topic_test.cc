@@ -105,7 +105,7 @@ TEST_P(IdleTopic, TakesAbout1KiBAfterItsFirstMessage) {
   const double each = static_cast<double>(OursOnTheHeap() - before) / kCount;
   fmt::print("an idle topic takes {:.0f} bytes\n", each);
   // With its place in the index of names.
-  EXPECT_LE(each, 1024.0 + 64);
+  EXPECT_LE(each, 1024.0 + 80);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ TEST(MessageJson, WhatIsAbsentIsNull) {
   log.set_epoch("00000000000000ff");
   EXPECT_EQ(MessageJson(log),
             R"({"epoch":"00000000000000ff","floor":0,"head":0,"bytes":0,"readers":null,)"
-            R"("slowest":null,"values":0})");
+            R"("slowest":null,"values":0,"entry_bytes":0})");
   log.set_readers(0);
   log.mutable_slowest()->set_behind(3);
   EXPECT_THAT(MessageJson(log),

@@ -142,6 +142,10 @@ std::map<std::string, std::unique_ptr<google::protobuf::MessageLite>> Requests()
   add("Admin/ListTopicRules", v1::ListTopicRulesRequest());
   add("Admin/GetDiskUse", v1::GetDiskUseRequest());
   add("Admin/ListDeadLetters", v1::ListDeadLettersRequest());
+  add("Admin/ListPendingMessages", v1::ListPendingMessagesRequest());
+  v1::ListPublishersRequest publishers;
+  publishers.set_topic("orders.eu");
+  add("Admin/ListPublishers", publishers);
   add("Admin/ListTopics", v1::ListTopicsRequest());
   v1::GetTopicRequest topic;
   topic.set_topic("orders.eu");
@@ -209,7 +213,7 @@ TEST_F(LoginGateTest, RightsToOtherTopicsDoNotHelp) {
         "Admin/GetTopic", "Admin/SetTopic", "Admin/DeleteTopic", "Admin/DrainNode",
         "Admin/ChangeNodes", "Admin/RecoverTopics", "Admin/Backup", "Admin/CheckRight",
         "Admin/EnsureTopics", "Admin/ListSubscriptions", "Admin/ExplainDelivery",
-        "Admin/BackupGroups"}) {
+        "Admin/BackupGroups", "Admin/ListPublishers"}) {
     const std::string path = std::string("/belfry.v1.") + method;
     const auto calling = Begin(path, "chat", *requests.at(path));
     EXPECT_THAT(StatusOf(*calling), StartsWith("PERMISSION_DENIED: ")) << path;
