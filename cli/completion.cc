@@ -65,6 +65,8 @@ _belfry_names() {
     else
       word+=$c
       [[ $c == [:=] ]] && kept=$word
+      # Bash breaks words at @, too, but replaces it with the rest.
+      [[ $c == @ && ${COMP_WORDBREAKS-@} == *@* ]] && kept=${word%@}
     fi
   done
   ((${#words[@]} > 0)) || return 0

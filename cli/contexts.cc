@@ -153,11 +153,12 @@ StatusOr<std::string> ReadCurrentContext() {
     return std::string();
   }
   const StatusOr<std::string> text = ReadContextFile(path);
-  if (text.ok()) return std::string(Trimmed(*text));
-  return FailedPrecondition(
-      fmt::format("cannot read the current context from {}: {}; pass --context or --server, or run "
-                  "belfry context use",
-                  TerminalText(path.string()), MessageOf(text.status())));
+  // `belfry context use --none` writes a line end, so an empty file has lost its content.
+  if (text.ok() && !text->empty()) return std::string(Trimmed(*text));
+  return FailedPrecondition(fmt::format(
+      "cannot read the current context from {}: {}; pass --context or --server, or run "
+      "belfry context use",
+      TerminalText(path.string()), text.ok() ? "the file is empty" : MessageOf(text.status())));
 }
 
 std::string CurrentContext() { return ReadCurrentContext().value_or(""); }

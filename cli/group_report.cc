@@ -28,6 +28,11 @@ std::string IdText(const v1::PendingMessageId& id) {
   return id.epoch() == 0 ? "" : MessageId(Position{id.epoch(), id.offset()});
 }
 
+// A live message has no offset, and that of a retried dead letter is in the dead-letter topic.
+bool HasOwnOffset(const v1::PendingMessage& message) {
+  return message.id().epoch() != 0 && !message.is_dead_letter();
+}
+
 std::string RetriesText(const v1::GroupSettings& settings) {
   const std::string pauses = fmt::format("initial backoff {}", SettingText(settings.backoff_ms()));
   if (settings.tries() == 0) return "no limit, " + pauses;
@@ -88,8 +93,9 @@ std::string GroupText(const v1::GroupStatus& group, const Style& style) {
   text += fmt::format("lag        {}{}", group.problem().empty() ? "" : "at least ",
                       Plural(group.lag(), "message"));
   if (group.lag() != 0) {
-    text += fmt::format(": {} in flight, {} awaiting redelivery; the oldest is {} old",
-                        group.open(), group.retrying(), AgeText(group.oldest_ms()));
+    text += fmt::format(": {} in flight, {} awaiting redelivery; the oldest is {}{} old",
+                        group.open(), group.retrying(),
+                        group.workers_total() == 0 ? "at least " : "", AgeText(group.oldest_ms()));
   }
   text += fmt::format("\nacked      {}; {} failed {}, {}, since this node took over the group\n",
                       group.done(), group.failed(), group.failed() == 1 ? "attempt" : "attempts",
@@ -177,10 +183,9 @@ std::vector<Table::Column> PendingColumns() {
 
 void AddTo(Table& table, const v1::PendingMessage& message) {
   const v1::PendingMessageId& id = message.id();
-  // The offset alone would name a message of the topic itself.
-  const bool needs_id = message.is_dead_letter() || id.epoch() == 0;
   const char* const no_error = message.attempts() == 0 || !message.worker().empty() ? "-" : "?";
-  table.Add({TerminalText(id.topic()), needs_id ? OrDash(IdText(id)) : std::to_string(id.offset()),
+  table.Add({TerminalText(id.topic()),
+             HasOwnOffset(message) ? std::to_string(id.offset()) : OrDash(IdText(id)),
              message.key().empty() ? "-" : CellText(message.key()),
              message.state() == "in_flight" ? "in flight" : TerminalText(message.state()),
              std::to_string(message.attempts()), OrDash(message.worker()),
@@ -194,7 +199,7 @@ std::string PendingJson(const v1::PendingMessage& message) {
   return JsonObject()
       .Text("topic", id.topic())
       .TextOrNull("id", IdText(id))
-      .OptionalNumber("offset", id.epoch() == 0 ? std::nullopt : std::optional(id.offset()))
+      .OptionalNumber("offset", HasOwnOffset(message) ? std::optional(id.offset()) : std::nullopt)
       .Text("time", Rfc3339(message.time_unix_us()))
       .Bytes("key", message.key())
       .Text("state", message.state())

@@ -17,6 +17,7 @@
 #include "cli/printer.h"
 #include "cli/question.h"
 #include "cli/text.h"
+#include "common/message_id.h"
 
 namespace belfry::cli {
 namespace {
@@ -129,7 +130,11 @@ int RunGroups(const GlobalOptions& global) {
     Remark("# no consumer groups");
   }
   for (const v1::GroupStatus& group : overview->groups()) {
-    if (global.json || group.stuck() == 0) continue;
+    if (global.json) break;
+    if (!group.problem().empty()) {
+      Remark(TerminalText(fmt::format("# {}: {}", group.group(), group.problem())));
+    }
+    if (group.stuck() == 0) continue;
     Remark(fmt::format("# {0} has {1}; see belfry group pending {0}", TerminalText(group.group()),
                        Plural(group.stuck(), "stuck message")));
   }
@@ -227,11 +232,13 @@ int RunPendingChange(const GlobalOptions& global, const PendingChangeCommand& co
   const auto group = (*admin)->ChangeGroup(change, global.timeout);
   if (!group.ok()) return Fail(AdminProblem(group.status()));
   const std::string text =
-      fmt::format("{}: {} at offset {}",
+      fmt::format("{}: {} {}",
                   command.gives_up ? "moved to " + TerminalText(group->settings().dead_letter())
                   : group->workers_total() == 0 ? "ready, but the group has no workers"
                                                 : "redelivering",
-                  TerminalText(command.topic), command.id.offset);
+                  TerminalText(command.topic),
+                  command.id.epoch == 0 ? fmt::format("at offset {}", command.id.offset)
+                                        : "with ID " + MessageId(command.id));
   return PrintBlock(global.json ? GroupJson(*group) : text) ? 0 : Fail(kCannotWrite);
 }
 

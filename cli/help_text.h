@@ -228,7 +228,7 @@ inline constexpr char kGroupRedeliverHelp[] =
     "  belfry group redeliver billing orders.eu 37";
 inline constexpr char kGroupGiveUpHelp[] =
     "Makes a message from belfry group pending a dead letter, so that the later messages with\n"
-    "its key are delivered. A handler that has the message keeps running. belfry group retry\n"
+    "its key are delivered. A handler that has the message may still finish. belfry group retry\n"
     "brings the message back.\n"
     "\n"
     "Example:\n"

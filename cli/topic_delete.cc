@@ -86,6 +86,10 @@ StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const TopicDeleteC
 std::string LossOfTopic(Admin& admin, const std::string& name, Duration patience) {
   const auto topic = admin.GetTopic(name, /*cluster=*/true, patience);
   std::string what = "this deletes topic " + TerminalText(name);
+  if (name.starts_with(kDeadLetterPrefix)) what += ", which holds a consumer group's dead letters,";
+  if (name.starts_with(kGroupStatePrefix)) {
+    what += ", which holds a consumer group's settings and positions,";
+  }
   if (!topic.ok() || !topic->problem().empty()) return what + " and all of its stored messages";
   v1::TopicLog contents;
   AddContents(*topic, contents);

@@ -74,9 +74,10 @@ void TellDeleted(const Logs& before, const Logs& after) {
   Remark(fmt::format("# deleted {} in {}", Plural(messages, "message"), Plural(topics, "topic")));
 }
 
-// "this deletes 3 messages of topic a", without the advice for programs.
+// "this deletes 3 messages of topic a", without the server's address and the advice for programs.
 std::string DeletionOf(const Status& refusal) {
-  const std::string text = TerminalText(MessageOf(refusal));
+  std::string text = TerminalText(MessageOf(refusal));
+  if (const size_t at = text.find("this deletes "); at != std::string::npos) text.erase(0, at);
   return text.substr(0, text.rfind("; "));
 }
 

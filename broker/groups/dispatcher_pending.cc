@@ -80,8 +80,8 @@ StatusOr<Dispatcher::TaskRef> Dispatcher::FindPending(const v1::PendingMessageId
     if (is_in_log && record.topic() == id.topic()) return task;
   }
   return FailedPrecondition(
-      "the message is not pending, or the group has not read it yet; belfry group pending lists "
-      "those that are");
+      "the message is not pending, is live, or has not been read by the group yet; belfry group "
+      "pending lists the offsets that you can use");
 }
 
 Status Dispatcher::Redeliver(const v1::PendingMessageId& id) {

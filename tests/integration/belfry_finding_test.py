@@ -148,6 +148,8 @@ class Contexts(CommandCase):
         self.environment["BELFRY_CONTEXT"] = ""
         self.assertIn(b"uses the current context ben", self.belfry("whoami").stderr)
         current = self.stage.folder / "belfry/current-context"
+        current.write_text("")
+        self.assertIn("the file is empty", self.fails(2, "status"))
         current.unlink()
         current.symlink_to("nowhere")
         self.assertIn("cannot read the current context", self.fails(2, "status"))
@@ -168,7 +170,7 @@ class Completion(FindingCase):
     def test_each_shell_completes_commands_options_and_names(self):
         self.start()
         self.environment |= {"PATH": f"{BIN}:{os.environ['PATH']}", "HOME": str(self.stage.folder)}
-        for topic in ("log.a", "log.b", "chat:1"):
+        for topic in ("log.a", "log.b", "chat:1", "ann@x"):
             self.belfry("pub", topic, "x")
         self.ok("group", "set", "billing", "--filter", "log.>")
         self.ok("context", "add", "prod", "--server", self.environment["BELFRY_SERVER"])
@@ -176,6 +178,7 @@ class Completion(FindingCase):
             for line, wanted in (("wh", ["whoami", "why"]), ("topics --so", ["--sort"]), ("topics --sort si", ["size"]),
                                  ("topic show lo", ["log.a", "log.b"]), ("why web-1 log.a", ["log.a"]),
                                  ("group dead b", ["billing"]), ("--context ", ["prod"]),
+                                 ("fetch ann@", ["@x" if shell == "bash" else "ann@x"]),
                                  ("fetch chat:", ["1" if shell == "bash" else "chat:1"])):
                 with self.subTest(shell=shell, line=line):
                     done = subprocess.run([shell, "-c", script], env={**self.environment, "LINE": f"belfry {line}"},

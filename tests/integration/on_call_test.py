@@ -3,6 +3,7 @@
 """What an operator on call looks at and changes: observers, pending messages, publishers and sizes."""
 import json
 import unittest
+import urllib.error
 import urllib.request
 
 from cluster_test import ClusterCase
@@ -93,6 +94,29 @@ class PendingMessages(OneNode):
         self.assertIn("the total is missing", letters[1]["reason"])
         self.await_pending()
 
+    def test_a_retried_dead_letter_has_no_offset_in_its_topic(self):
+        self.begin(config=self.stage.keep_topics("orders.>"))
+        for payload in ("good", "torn"):
+            self.ok("pub", "orders.eu", payload, "--ack", "stored")
+        start_client(self.stage, "node", self.server, "web-1", REJECTS_TORN)
+        self.await_pending((1, "backoff", 1))
+        self.ok("group", "give-up", "billing", "orders.eu", "1")
+        self.ok("group", "retry", "billing")
+        self.await_pending((None, "backoff", 1))
+        letter = self.json_of("group", "pending", "billing")["id"]
+        self.assertIn(letter, self.ok("group", "give-up", "billing", "orders.eu", letter))
+
+    def test_the_list_of_groups_tells_of_a_problem(self):
+        self.begin(config=self.stage.keep_topics("orders.>"))
+        self.ok("topic", "set", "graves", "--replay", "memory")
+        self.ok("group", "set", "billing", "--filter", "orders.>", "--dead-letter", "graves", "--max-attempts", "1")
+        self.ok("topic", "set", "graves", "--replay", "none", "--yes")
+        self.ok("pub", "orders.eu", "torn", "--ack", "stored")
+        start_client(self.stage, "node", self.server, "web-1",
+                     "await client.work('billing', 'orders.>', () => { throw new Error('no'); });")
+        problem = eventually("it has a problem", lambda: self.json_of("group", "show", "billing")["problem"])
+        eventually("the list says so", lambda: problem.encode() in self.belfry("groups").stderr)
+
     def test_a_restart_keeps_the_attempts_and_a_message_can_be_given_up_without_workers(self):
         config = self.stage.keep_topics("orders.>")
         self.begin(config=config)
@@ -141,6 +165,24 @@ class Publishers(OneNode):
                               [("bot", 100), ("http", 10), ("web-1", 5)])
         self.assertEqual(self.json_of("publishers", "--client", "web-1")["messages"], 500)
         self.assertEqual(self.json_of("sessions", "--client", "web-1")["publishes"]["bytes"], 5000)
+
+    def test_a_client_that_connects_for_each_publish_is_one_publisher(self):
+        self.begin("io.threads=1")
+        self.rows("publishers", "chat")
+        for _ in range(5):
+            start_client(self.stage, "node", self.server, "cron",
+                         "await client.publish('chat', 'x'); await client.close();")
+        for topic in ((), ("chat",)):
+            eventually("its sessions add up", lambda: [(each["client_id"], each["messages"])
+                                                       for each in self.rows("publishers", *topic)] == [("cron", 5)])
+
+    def test_a_refusal_by_the_mercure_hub_is_recorded(self):
+        self.with_users("listen.web=127.0.0.1:0", ops={"operate": [">"]}, ann={"publish": ["orders.>"]})
+        request = urllib.request.Request(f"http://127.0.0.1:{self.ports['web']}/.well-known/mercure", b"topic=news",
+                                         {"Authorization": f"Bearer {login_of('ann').token}"})
+        with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+            urllib.request.urlopen(request, timeout=PATIENCE)
+        self.assertRegex(self.belfry("why", "ann", "news", *self.of("ops")).stdout, b"reason +PERMISSION_DENIED")
 
     def test_a_flood_shows_in_its_topic_and_in_the_sessions(self):
         self.begin()

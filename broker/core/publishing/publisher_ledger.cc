@@ -5,6 +5,7 @@
 #include <functional>
 #include <utility>
 
+#include "broker/core/publishing/client_host.h"
 #include "common/topic/topic.h"
 
 namespace belfry::core {
@@ -62,12 +63,7 @@ size_t PublisherLedger::NameHash::operator()(const PublisherName& name) const {
 }
 
 std::shared_ptr<PublisherTally> PublisherLedger::Open(PublisherName name, Instant now) {
-  // Each connection has another port.
-  const size_t port = name.address.rfind(':');
-  if (name.session == 0 && port != std::string::npos &&
-      name.address.find_first_not_of("0123456789", port + 1) == std::string::npos) {
-    name.address.resize(port);
-  }
+  if (name.session == 0) name.address.resize(HostOfClient(name.address).size());
   std::shared_ptr<PublisherTally>& tally =
       name.session != 0 ? by_session_[name.session] : by_name_[name];
   if (tally == nullptr) {

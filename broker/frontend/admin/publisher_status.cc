@@ -2,11 +2,14 @@
 #include "broker/frontend/admin/publisher_status.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "broker/core/publishing/client_host.h"
 #include "broker/frontend/admin/session_status.h"
 #include "broker/frontend/admin/topic_status.h"
 #include "common/client_names.h"
@@ -16,6 +19,7 @@
 namespace belfry::frontend::admin {
 namespace {
 
+using core::HostOfClient;
 using core::PublisherLedger;
 using core::PublisherTally;
 
@@ -29,7 +33,21 @@ struct Share {
   PublisherLedger::Rates rates{};
   uint64_t refused = 0;
   const PublisherTally::Refusal* refusal = nullptr;
+  // More than 1: the sum of several sessions that have ended.
+  uint32_t sessions = 1;
 };
+
+void AddTo(Share& sum, const Share& more) {
+  sum.total.messages += more.total.messages;
+  sum.total.bytes += more.total.bytes;
+  sum.rates.messages += more.rates.messages;
+  sum.rates.bytes += more.rates.bytes;
+  sum.refused += more.refused;
+  if (sum.refusal == nullptr || (more.refusal != nullptr && more.refusal->at > sum.refusal->at)) {
+    sum.refusal = more.refusal;
+  }
+  sum.sessions += more.sessions;
+}
 
 struct BusierShare {
   bool operator()(const Share& one, const Share& other) const {
@@ -70,8 +88,8 @@ v1::PublisherStatus PublisherStatusOf(const Share& share, Instant now) {
   v1::PublisherStatus status;
   status.set_client_id(ShownName(name.client_id));
   status.set_principal(name.user);
-  status.set_address(name.address);
-  if (name.session != 0) status.set_session_id(SessionIdText(name.session));
+  status.set_address(std::string(share.sessions == 1 ? name.address : HostOfClient(name.address)));
+  if (name.session != 0 && share.sessions == 1) status.set_session_id(SessionIdText(name.session));
   *status.mutable_publishes() = StatsOf(share, now);
   return status;
 }
@@ -111,11 +129,17 @@ void AddPublishers(core::Broker& broker, const peer::v1::LookPublishers& questio
   const auto is_selected = SelectorOf(question);
   // One more than the limit shows that there are more.
   Ranking<Share, BusierShare> busiest(kPublishersMax + 1);
+  // A client that connects for each publish is one publisher. By name, user and host.
+  std::map<std::tuple<std::string_view, std::string_view, std::string_view>, Share> ended;
   ledger.ForEach([&](const PublisherTally& tally) {
-    if (!is_selected(tally.name)) return;
+    const core::PublisherName& name = tally.name;
+    if (!is_selected(name)) return;
+    const bool has_ended = name.session != 0 && broker.FindSession(name.session) == nullptr;
     Share share = {.publisher = &tally};
     if (watched == nullptr) {
       share = WholeOf(ledger, tally, now);
+      // Rates add up only if they are over the same time.
+      if (has_ended) share.rates = ledger.RatesOf(tally.counts, Instant::min(), now);
     } else {
       share.refusal = tally.RefusalOf(topic);
       if (share.refusal != nullptr) share.refused = share.refusal->count;
@@ -124,8 +148,13 @@ void AddPublishers(core::Broker& broker, const peer::v1::LookPublishers& questio
         share.rates = ledger.RatesOf(counted->second.counts, watched->began, now);
       }
     }
-    if (share.total.messages != 0 || share.refused != 0) busiest.Add(share);
+    if (share.total.messages == 0 && share.refused == 0) return;
+    if (!has_ended) return busiest.Add(share);
+    const auto [sum, is_first] =
+        ended.try_emplace({name.client_id, name.user, HostOfClient(name.address)}, share);
+    if (!is_first) AddTo(sum->second, share);
   });
+  for (const auto& [name, share] : ended) busiest.Add(share);
   v1::ListPublishersResponse part;
   if (watched != nullptr) part.set_counted_ms(ToMilliseconds(now - watched->began));
   for (const Share& share : busiest.Take()) *part.add_publishers() = PublisherStatusOf(share, now);

@@ -117,12 +117,15 @@ class ApiRequest final : public belfry::http::Handler {
     if (!triggers.ok()) return Refuse(triggers.status());
     Questions questions;
     for (const Trigger& trigger : *triggers) {
-      if (trigger.data.size() > caller_->broker().limits().payload_bytes_max) {
-        return Fail(ErrorCode::kPayloadTooLarge);
-      }
       for (const std::string& channel : trigger.channels) {
+        if (trigger.data.size() > caller_->broker().limits().payload_bytes_max) {
+          NoteRefusal(channel, ErrorCode::kPayloadTooLarge);
+          return Fail(ErrorCode::kPayloadTooLarge);
+        }
         questions.push_back({channel, trigger.info});
-        if (Lacks(questions.back(), /*caches=*/true)) return;
+        if (Lacks(questions.back(), /*caches=*/true)) {
+          return NoteRefusal(channel, ErrorCode::kNoReplay);
+        }
       }
     }
     batch_.emplace(*caller_);
@@ -145,6 +148,12 @@ class ApiRequest final : public belfry::http::Handler {
       app_->state->events += std::ranges::count_if(outcomes, &core::PublishOutcome::ok);
       OnPublished(outcomes);
     });
+  }
+
+  // Records for operators a refusal that the core does not see.
+  void NoteRefusal(const std::string& channel, ErrorCode error) {
+    caller_->publisher().tally->NoteRefusal(
+        EventTopicOf(app_->id, channel, *ChannelType::Of(channel)), error, caller_->broker().now());
   }
 
   void Terminate(std::string_view user_id) {

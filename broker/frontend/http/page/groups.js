@@ -65,7 +65,7 @@ function groupView(group) {
         figure({ label: "In flight", value: count(group.open), remark: `${count(group.retrying)} awaiting redelivery` }),
         figure({ label: "Acknowledged", value: count(group.done), remark: plural(group.failed, "failed attempt") }),
         figure({ label: "Dead letters", value: dead_waiting === null ? "unknown" : count(dead_waiting), remark: `${count(group.dead_retrying)} being retried`, valueTone: hasLetters && "warn" }),
-        figure({ label: "Lost", value: count(group.lost), remark: `in ${plural(group.gaps, "gap")}`, valueTone: group.recent_loss && "bad", tone: group.gaps > 0 && "warn" }))),
+        figure({ label: "Lost", value: group.lost === 0 && group.gaps > 0 ? "some" : count(group.lost), remark: `in ${plural(group.gaps, "gap")}`, valueTone: group.recent_loss && "bad", tone: group.gaps > 0 && "warn" }))),
     pendingSection(group),
     deadLetterSection(group),
     h("div.columns.wide",

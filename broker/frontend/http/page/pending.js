@@ -15,7 +15,11 @@ const STATES = { ready: "ready", in_flight: "in flight", backoff: "backoff", blo
 
 // A live message has no offset.
 const isStored = ({ id }) => id.epoch !== "0";
-const nameOf = (message) => (isStored(message) ? `offset ${count(message.id.offset)} of ` : "a live message of ") + visible(message.id.topic);
+// The offset of a retried dead letter is in the dead-letter topic.
+const placeOf = ({ is_dead_letter, id }) => `${is_dead_letter ? "dead letter" : "offset"} ${count(id.offset)}`;
+const nameOf = (message) => `${isStored(message) ? placeOf(message) : "a live message"} of ${visible(message.id.topic)}`;
+const offsetLink = ({ settings }, message) => link("topic", message.is_dead_letter ? settings.dead_letter : message.id.topic,
+  message.is_dead_letter ? placeOf(message) : count(message.id.offset), { tab: "history", offset: message.id.offset });
 
 const moveToDeadLetters = ({ group, settings }, message) => ask({
   title: "Move this message to the dead letters?",
@@ -49,7 +53,7 @@ const nextAttemptOf = ({ next_attempt_ms: ms }) => ms !== null && h("small.below
 
 const pendingTable = (group, messages) => table([
   { label: "Topic", kind: "name", show: (m) => [link("topic", m.id.topic), m.is_dead_letter && [" ", badge("retried")], keyOf(m)] },
-  { label: "Offset", kind: "offset", show: (m) => isStored(m) && link("topic", m.id.topic, count(m.id.offset), { tab: "history", offset: m.id.offset }) },
+  { label: "Offset", kind: "offset", show: (m) => isStored(m) && offsetLink(group, m) },
   { label: "State", kind: "text", show: (m) => [STATES[m.state] ?? visible(m.state), m.stuck && [" ", badge("stuck", "warn")], nextAttemptOf(m)] },
   { label: "Attempts", show: (m) => count(m.attempts), tone: (m) => m.stuck && "warn" },
   { label: "Worker", kind: "text short", show: (m) => m.worker && link("client", m.worker) },

@@ -66,17 +66,23 @@ std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& req
   core::Broker& broker = requester.broker();
   auto update = Update::Read(*form, broker.limits().topic_bytes_max);
   if (!update.ok()) return Refuse(requester, update.status());
+  const auto note_refusal = [&](std::string_view topic, ErrorCode error) {
+    requester.caller().publisher().tally->NoteRefusal(topic, error, broker.now());
+  };
   // All or nothing.
   for (const std::string& topic : update->topics) {
     const Status permitted =
         rights::Ask(requester.caller().guard(), Right::kPublish, {FilterKind::kLiteral, topic});
-    if (!permitted.ok()) return Refuse(requester, permitted);
+    if (permitted.ok()) continue;
+    note_refusal(topic, ErrorCode::kPermissionDenied);
+    return Refuse(requester, permitted);
   }
   if (const Status status = CheckPrivate(requester, *update); !status.ok()) {
     return Refuse(requester, 409, MessageOf(status));
   }
   // The core would say so too, but only after the update was copied for each topic.
   if (update->data.size() > broker.limits().payload_bytes_max) {
+    note_refusal(update->topics.front(), ErrorCode::kPayloadTooLarge);
     return Refuse(requester, ErrorCode::kPayloadTooLarge);
   }
   // The update is copied for each topic, so it may be far larger than its request.
@@ -89,6 +95,7 @@ std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& req
   }
   if (update->type.size() + update->retry.size() + update->id.size() >
       broker.limits().attributes_bytes_max) {
+    note_refusal(update->topics.front(), ErrorCode::kBadHeader);
     return Refuse(requester, ErrorCode::kBadHeader);
   }
   // A page that reconnects gets the update by a topic that has stored it.
