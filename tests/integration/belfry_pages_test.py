@@ -45,7 +45,7 @@ class Pages(unittest.TestCase):
         return set(done.stdout.decode().split())
 
     def test_commands_are_completed(self):
-        self.assertEqual(self.complete("p"), {"pub", "put"})
+        self.assertEqual(self.complete("p"), {"pub", "publishers", "put"})
         self.assertEqual(self.complete("se"), {"sessions", "session"})
         self.assertEqual(self.complete("session", ""), {"show", "kick"} | self.complete("session", "--"))
         self.assertEqual(self.complete("--json", "bench", "f"), {"fanout"})

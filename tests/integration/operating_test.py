@@ -129,6 +129,7 @@ class Operating(KeepersCase):
             client.put("log.a", "mode", "second")
             frozen.process.send_signal(signal.SIGSTOP)
             self.addCleanup(frozen.process.send_signal, signal.SIGCONT)
+            os.waitpid(frozen.process.pid, os.WUNTRACED)
             with self.assertRaises(belfry.BelfryError):
                 client.put("log.a", "mode", "abandoned", timeout=1)
             client.put("log.a", "mode", "last", timeout=PATIENCE)

@@ -27,7 +27,7 @@ function ask(stream, text, answer) {
   return new Promise(resolve => {
     let heard = '';
     const end = () => resolve(stream.off('data', hear).off('close', end).off('end', end));
-    const hear = data => ((heard += data.toString('latin1')).includes(answer) || heard.includes('NODE_MEMORY')) && end();
+    const hear = data => ((heard += data.toString('latin1')).includes(answer) || /NODE_MEMORY|-OOM /.test(heard)) && end();
     stream.on('data', hear).on('close', end).on('end', end);
     if (stream.destroyed) end();
     else if (text) stream.write(text);
