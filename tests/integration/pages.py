@@ -6,10 +6,21 @@ from typing import NamedTuple
 from processes import ROOT
 
 
-def blocks(page, language):
-    """The page's fenced code blocks in one language, in order. `page` is relative to the root of the source tree."""
+def in_reading_order():
+    """The pages of start, use, connect and operate in the order of the index, each recipe after its list."""
+    def linked(index):
+        found = re.findall(r"^\| \[.*?\]\((\S+\.md)\)", (ROOT / index).read_text(), re.MULTILINE)
+        for page in (f"{index.rpartition('/')[0]}/{name}" for name in found):
+            yield page
+            if page.endswith("/README.md"):
+                yield from linked(page)
+    return [page for page in linked("docs/README.md") if page.split("/")[1] in ("start", "use", "connect", "operate")]
+
+
+def blocks(page, *languages):
+    """The page's fenced code blocks in these languages, in order. `page` is relative to the root of the source tree."""
     found = re.findall(r"^```(\w*)\n(.*?)^```$", (ROOT / page).read_text(), re.MULTILINE | re.DOTALL)
-    return [text for name, text in found if name == language]
+    return [text for name, text in found if name in languages]
 
 
 def sessions(page):

@@ -1,12 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""docs/use/key-value.md as a reader follows it, with the broker of conf/examples/state.toml."""
+"""The commands in the tables of docs/use/key-value.md, with the broker of conf/examples/state.toml."""
 import os
 import re
 import subprocess
 import unittest
 
-from pages import blocks
 from processes import BIN, PATIENCE, ROOT, Stage
 
 PAGE = "docs/use/key-value.md"
@@ -23,13 +22,6 @@ class StatePage(unittest.TestCase):
                               env={**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "BELFRY_SERVER": self.server})
         self.assertEqual(done.returncode, 0, f"{command}: {done.stderr}")
         return done.stdout
-
-    def test_its_first_commands(self):
-        start, put, get, follow = blocks(PAGE, "")[0].splitlines()
-        self.assertIn("conf/examples/state.toml", start)
-        self.follow(put)
-        self.assertEqual(self.follow(get).strip(), get.split("# ")[1])
-        self.assertIn("rooms.1 tea", self.follow(f"{follow.split('#')[0]} --count 1"))
 
     def test_the_commands_of_its_tables(self):
         commands = re.findall(r"`(belfry (?:topic|put|get|sub) [^`]+)`", (ROOT / PAGE).read_text())
