@@ -12,7 +12,7 @@ continues where it was. A file is not checked again when only its includes chang
 passed before: run it before a release, then set CHECKED to the commit that passed.
 
 Sources of one batch are checked together, because the headers that they share take most of the time. A file in which
-only comments and texts have changed needs clang-format alone.
+only comments, texts and the project's includes have changed needs clang-format alone.
 """
 import argparse
 import concurrent.futures
@@ -66,8 +66,20 @@ def differing(commit: str, kinds: str, similar: str) -> set[pathlib.Path]:
     return {ROOT / name for name in names.splitlines() if (ROOT / name).is_file()}
 
 
+def origins(commit: str) -> dict[pathlib.Path, str]:
+    """The name that each file had at the commit. Follows moves commit by commit, so later edits do not hide them."""
+    found = {name: name for name in output_of("git", "ls-tree", "-r", "--name-only", commit).splitlines()}
+    moves = ("--diff-filter=R", "--name-status", "--find-renames=50%", "-l0")
+    lines = output_of("git", "log", "--reverse", "--format=", *moves, f"{commit}..") + output_of(
+        "git", "diff", *moves, "HEAD")
+    for _, old, new in (line.split("\t") for line in lines.splitlines() if line):
+        if old in found:
+            found[new] = found.pop(old)
+    return {ROOT / name: origin for name, origin in found.items()}
+
+
 def new_files() -> list[pathlib.Path]:
-    return sorted(differing(FIRST_RELEASE, "A", "50%"))
+    return sorted(differing(FIRST_RELEASE, "A", "50%") - origins(FIRST_RELEASE).keys())
 
 
 def settings_changed() -> bool:
@@ -81,16 +93,14 @@ def changed(files: list[pathlib.Path]) -> list[pathlib.Path]:
 
 
 def code_of(source: str) -> str:
-    """Without comments, the contents of string literals, and differences in white space."""
-    code = TOKEN.sub(lambda token: token["code"] or ('""' if token["text"] else ""), source)
+    """Without comments, the project's includes, the contents of string literals, and differences in white space."""
+    code = TOKEN.sub(lambda token: token["code"] or ('""' if token["text"] else ""), INCLUDE.sub("", source))
     return re.sub(r'("")+', '""', re.sub(r" ?([^\w ]) ?", r"\1", " ".join(code.split())))
 
 
-def has_new_code(file: pathlib.Path) -> bool:
-    """Since CHECKED."""
-    before = subprocess.run(["git", "show", f"{CHECKED}:{file.relative_to(ROOT)}"], cwd=ROOT, capture_output=True,
-                            text=True, check=False)
-    return before.returncode != 0 or code_of(before.stdout) != code_of(file.read_text())
+def has_new_code(file: pathlib.Path, origin: str | None) -> bool:
+    """Since CHECKED, when the file had the name `origin`."""
+    return origin is None or code_of(output_of("git", "show", f"{CHECKED}:{origin}")) != code_of(file.read_text())
 
 
 def compiles(build: pathlib.Path) -> dict[pathlib.Path, Compile]:
@@ -166,7 +176,8 @@ def main() -> int:
     if not options.all:
         cpp = [file for file in changed(cpp) if not mark_of(file).exists()]
     python = [file for file in files if file.suffix == ".py"]
-    reworded = [] if options.all or settings_changed() else [file for file in cpp if not has_new_code(file)]
+    checked_as = {} if options.all or settings_changed() else origins(CHECKED)
+    reworded = [file for file in cpp if not has_new_code(file, checked_as.get(file))]
     said = [format_complaints(reworded)] if reworded else []
     if cpp:
         known = compiles(options.build.resolve())
