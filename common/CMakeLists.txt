@@ -22,6 +22,7 @@ if(NOT BELFRY_CLIENT_ONLY)
 endif()
 
 if(NOT BELFRY_CLIENT_ONLY)
+  belfry_library(belfry_workers SOURCES workers.cc DEPS belfry_common)
   add_subdirectory(admin)
 endif()
 add_subdirectory(topic)

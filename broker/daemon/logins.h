@@ -19,10 +19,10 @@
 #include "broker/observability/logging.h"
 #include "broker/observability/metrics.h"
 #include "broker/observability/repeated_warning.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/topic/topic_map.h"
+#include "common/workers.h"
 
 namespace belfry::daemon {
 

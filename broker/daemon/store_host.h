@@ -33,12 +33,12 @@
 #include "broker/store/disk_log.h"
 #include "broker/store/holder_watch.h"
 #include "broker/store/memory_log.h"
-#include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/on_demand_worker.h"
 #include "common/status.h"
+#include "common/workers.h"
 
 namespace belfry::daemon {
 
@@ -128,7 +128,7 @@ class StoreHost {
   std::unique_ptr<store::Workers> memory_dispatcher_;
   std::unique_ptr<store::Workers> memory_readers_;
   std::unique_ptr<store::Workers> backups_;
-  store::OnDemandWorker measurer_{"disk-use"};
+  OnDemandWorker measurer_{"disk-use"};
   // Made on the catalog's thread or at the start, used by all through the catalog.
   std::unique_ptr<store::TopicStore> disk_;
   std::unique_ptr<store::TopicCatalog> catalog_;

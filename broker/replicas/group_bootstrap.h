@@ -34,8 +34,8 @@
 #include "broker/replicas/settings/service_announcer.h"
 #include "broker/replicas/settings/settings_exchange.h"
 #include "broker/replicas/storage_nodes.h"
-#include "broker/store/on_demand_worker.h"
 #include "common/mutex.h"
+#include "common/on_demand_worker.h"
 
 namespace belfry::replicas {
 
@@ -131,7 +131,7 @@ class GroupBootstrap {
   std::atomic<RaftDriver*> started_{nullptr};
   mutable Mutex mutex_;
   std::string problem_ BELFRY_GUARDED_BY(mutex_);
-  store::OnDemandWorker worker_{"replicas-form"};
+  OnDemandWorker worker_{"replicas-form"};
 };
 
 }  // namespace belfry::replicas

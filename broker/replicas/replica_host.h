@@ -46,10 +46,10 @@
 #include "broker/replicas/remote/wanted_placement.h"
 #include "broker/replicas/settings/settings_exchange.h"
 #include "broker/replicas/storage_nodes.h"
-#include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/on_demand_worker.h"
 
 namespace belfry::replicas {
 
@@ -248,7 +248,7 @@ class ReplicaHost final : private Places,
   std::map<uint32_t, RaftDriver::LeaderView> views_ BELFRY_GUARDED_BY(mutex_);
   RaftOutbox outbox_;
   // Runs LeavingLogs::Answer, which blocks on the disk.
-  store::OnDemandWorker leaving_worker_{"leaving-logs"};
+  OnDemandWorker leaving_worker_{"leaving-logs"};
 };
 
 }  // namespace belfry::replicas

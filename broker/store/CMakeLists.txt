@@ -2,8 +2,8 @@
 # Apart from the log on disk, so that the simulation need not link RocksDB.
 belfry_library(belfry_store_memory
   SOURCES append_plan.cc chunk.cc forgotten_logs.cc holder_watch.cc latest_values.cc lease_queues.cc memory_log.cc
-          producer_cache.cc producer_window.cc value_chunk.cc value_table.cc workers.cc
-  DEPS belfry_core Threads::Threads PkgConfig::XXHASH)
+          producer_cache.cc producer_window.cc value_chunk.cc value_table.cc
+  DEPS belfry_core belfry_workers PkgConfig::XXHASH)
 
 belfry_library(belfry_store_files SOURCES directory_lock.cc file_bytes.cc directory_reader.cc journal_file.cc pinned_directory.cc
   DEPS belfry_common fmt::fmt)

@@ -44,11 +44,11 @@
 #include "broker/store/tip_keeper.h"
 #include "broker/store/topic_store.h"
 #include "broker/store/visible_file.h"
-#include "broker/store/workers.h"
 #include "broker/store/write_group.h"
 #include "broker/store/write_probe.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/workers.h"
 
 namespace belfry::store {
 

@@ -10,8 +10,8 @@
 #include <functional>
 
 #include "broker/store/keeper_thread.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
+#include "common/workers.h"
 
 namespace belfry::store {
 

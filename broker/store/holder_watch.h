@@ -30,9 +30,9 @@
 #include "broker/core/node/interest_table.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/store/lease_queues.h"
-#include "broker/store/on_demand_worker.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/on_demand_worker.h"
 
 namespace belfry::store {
 

@@ -32,10 +32,10 @@
 #include "broker/store/topic_store.h"
 #include "broker/store/topic_table.h"
 #include "broker/store/value_table.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/ring_queue.h"
+#include "common/workers.h"
 
 namespace belfry::store {
 

@@ -33,9 +33,9 @@
 #include "broker/store/topic_change.h"
 #include "broker/store/topic_rules.h"
 #include "broker/store/topic_store.h"
-#include "broker/store/workers.h"
 #include "common/mutex.h"
 #include "common/status.h"
+#include "common/workers.h"
 
 namespace belfry::store {
 

@@ -17,10 +17,10 @@
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "belfry/v1/admin.pb.h"
-#include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/on_demand_worker.h"
 
 namespace belfry::frontend::admin {
 
@@ -62,7 +62,7 @@ class UnservedLogs {
   const Clock& clock_;
   mutable Mutex mutex_;
   std::shared_ptr<const Search> search_ BELFRY_GUARDED_BY(mutex_);
-  store::OnDemandWorker searcher_{"unserved-logs"};
+  OnDemandWorker searcher_{"unserved-logs"};
 };
 
 }  // namespace belfry::frontend::admin

@@ -19,10 +19,10 @@
 #include "broker/frontend/admin/overview_board.h"
 #include "broker/frontend/grpc/repeated_breaks.h"
 #include "broker/store/backup.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/error_code.h"
 #include "common/status.h"
+#include "common/workers.h"
 #include "net/reactor/reactor.h"
 
 namespace belfry::frontend::grpc {

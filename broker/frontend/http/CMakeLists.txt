@@ -9,4 +9,4 @@ belfry_embed_page(page_source HEADER broker/frontend/http/page.h NAMESPACE belfr
 belfry_library(belfry_frontend_http
   SOURCES http_listener.cc http_server.cc same_origin.cc "${page_source}"
   DEPS belfry_common belfry_config belfry_observability belfry_reactor belfry_rights belfry_rpc belfry_http
-       belfry_store_memory)
+       belfry_workers)

@@ -17,9 +17,9 @@
 #include <optional>
 #include <string>
 
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/status.h"
+#include "common/workers.h"
 #include "net/http/handler.h"
 #include "net/stream/server.h"
 

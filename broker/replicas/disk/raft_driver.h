@@ -15,9 +15,9 @@
 
 #include "broker/replicas/disk/raft_host.h"
 #include "broker/store/group_threads.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/workers.h"
 
 namespace belfry::replicas {
 

@@ -48,9 +48,9 @@
 #include "broker/store/disk_log.h"
 #include "broker/store/rocks_store.h"
 #include "broker/store/topic_store.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/workers.h"
 
 namespace belfry::replicas {
 

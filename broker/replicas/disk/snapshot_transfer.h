@@ -33,10 +33,10 @@
 #include "broker/replicas/raft/raft_log.h"
 #include "broker/store/directory_reader.h"
 #include "broker/store/space_watch.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/random_id.h"
 #include "common/status.h"
+#include "common/workers.h"
 
 namespace belfry::replicas {
 

@@ -28,11 +28,11 @@
 #include "broker/observability/logging.h"
 #include "broker/replicas/moves/places.h"
 #include "broker/replicas/remote/wanted_placement.h"
-#include "broker/store/on_demand_worker.h"
 #include "broker/store/topic_catalog.h"
 #include "broker/store/topic_store.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/on_demand_worker.h"
 
 namespace belfry::replicas {
 
@@ -162,7 +162,7 @@ class ArrivingLogs {
   Instant next_until_ BELFRY_GUARDED_BY(mutex_);
   // The error from fetching in advance, for the next Prepare to return.
   Status refusal_ BELFRY_GUARDED_BY(mutex_);
-  store::OnDemandWorker worker_{"arriving-logs"};
+  OnDemandWorker worker_{"arriving-logs"};
 };
 
 }  // namespace belfry::replicas

@@ -41,9 +41,9 @@
 #include "broker/replicas/settings/shared_settings.h"
 #include "broker/replicas/settings/shared_settings_file.h"
 #include "broker/store/topic_catalog.h"
-#include "broker/store/workers.h"
 #include "common/clock.h"
 #include "common/mutex.h"
+#include "common/workers.h"
 
 namespace belfry::replicas {
 

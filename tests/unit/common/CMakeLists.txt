@@ -14,3 +14,7 @@ belfry_test(literal_index_memory_test
   SOURCES topic/literal_index_memory_test.cc
   DEPS belfry_topic belfry_counted_heap
   LABELS unit)
+belfry_test(workers_test
+  THREADS on_demand_worker_test.cc workers_test.cc
+  DEPS belfry_workers
+  LABELS unit)

@@ -2,7 +2,6 @@
 belfry_test(store_memory_test
   SOURCES append_plan_test.cc chunk_test.cc due_topics_test.cc topic_table_test.cc forgotten_logs_test.cc lease_queues_test.cc
           producer_window_test.cc value_table_test.cc
-  THREADS on_demand_worker_test.cc workers_test.cc
   DEPS belfry_store_memory rapidcheck rapidcheck_gtest
   LABELS unit)
 belfry_test(store_test

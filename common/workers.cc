@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/store/workers.h"
+#include "common/workers.h"
 
 #include <pthread.h>
 

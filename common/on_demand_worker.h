@@ -16,7 +16,7 @@
 
 #include "common/mutex.h"
 
-namespace belfry::store {
+namespace belfry {
 
 class OnDemandWorker {
  public:
@@ -65,4 +65,4 @@ class OnDemandWorker {
   std::thread thread_ BELFRY_GUARDED_BY(mutex_);
 };
 
-}  // namespace belfry::store
+}  // namespace belfry

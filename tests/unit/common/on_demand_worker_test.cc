@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/store/on_demand_worker.h"
+#include "common/on_demand_worker.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <numeric>
 #include <vector>
 
-namespace belfry::store {
+namespace belfry {
 namespace {
 
 TEST(OnDemandWorker, KeepsTheOrderAcrossItsThreads) {
@@ -38,4 +38,4 @@ TEST(OnDemandWorker, DropsJobsAfterStop) {
 }
 
 }  // namespace
-}  // namespace belfry::store
+}  // namespace belfry
