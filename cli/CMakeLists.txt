@@ -1,25 +1,34 @@
 # SPDX-License-Identifier: Apache-2.0
 # The pure parts, for the unit tests.
 belfry_library(belfry_cli_core
-  SOURCES admin_problem.cc amount_text.cc backup_manifest.cc cluster_report.cc command_line.cc command_reference.cc
-          command_tree.cc completion.cc connect_problem.cc connection_options.cc contexts.cc delivery_report.cc
-          disk_report.cc display_width.cc event_format.cc file_copy.cc
-          group_report.cc inspection_commands.cc json_writer.cc loss_tally.cc manual_page.cc node_change.cc node_report.cc option_values.cc other_words.cc progress.cc
-          pub_summary.cc rights_report.cc session_report.cc start_text.cc style.cc table.cc text.cc text_lines.cc top_view.cc
-          prefix_report.cc publisher_report.cc topic_report.cc value_format.cc
+  SOURCES connection/admin_problem.cc text/amount_text.cc backup/backup_manifest.cc output/cluster_report.cc
+          options/command_line.cc options/command_reference.cc options/command_tree.cc options/completion.cc
+          connection/connect_problem.cc options/connection_options.cc options/contexts.cc output/delivery_report.cc
+          output/disk_report.cc text/display_width.cc output/event_format.cc backup/file_copy.cc output/group_report.cc
+          options/inspection_commands.cc text/json_writer.cc output/loss_tally.cc options/manual_page.cc
+          output/node_change.cc output/node_report.cc options/option_values.cc options/other_words.cc
+          terminal/progress.cc output/pub_summary.cc output/rights_report.cc output/session_report.cc
+          options/start_text.cc terminal/style.cc terminal/table.cc text/text.cc text/text_lines.cc top/top_view.cc
+          output/prefix_report.cc output/publisher_report.cc output/topic_report.cc output/value_format.cc
   DEPS belfry_common belfry_load belfry_proto belfry_topic belfry_topic_order belfry_version_line fmt::fmt CLI11::CLI11)
 # The client library's plain structs; nothing of it is linked here.
 target_include_directories(belfry_cli_core PUBLIC "${PROJECT_SOURCE_DIR}/client-lib/include")
 
 # Needs the client library, which not every program with these parts links.
-belfry_library(belfry_idle_executor SOURCES idle_executor.cc)
+belfry_library(belfry_idle_executor SOURCES connection/idle_executor.cc)
 target_include_directories(belfry_idle_executor PUBLIC "${PROJECT_SOURCE_DIR}/client-lib/include")
 
 belfry_executable(belfry_cli
-  SOURCES admin.cc backup.cc backup_broker.cc backup_copy.cc belfryd_process.cc bench_door.cc bench_run.cc broker_cpu.cc channel.cc client_setup.cc cluster.cc complete.cc context.cc
-          disk.cc fetch.cc get.cc groups.cc interrupt.cc lasting_client.cc list_printer.cc
-          live_terminal.cc main.cc members.cc password.cc patient_output.cc printer.cc pub.cc publishers.cc put.cc question.cc recover.cc replay_bench.cc request.cc restore.cc restored_keys.cc restored_topics.cc rights.cc sessions.cc standard_input.cc
-          status.cc sub.cc subscriptions.cc top.cc top_feed.cc topic_delete.cc topic_settings.cc topics.cc wait.cc
+  SOURCES connection/admin.cc backup/backup.cc backup/backup_broker.cc backup/backup_copy.cc backup/belfryd_process.cc
+          bench/bench_door.cc bench/bench_run.cc bench/broker_cpu.cc connection/channel.cc connection/client_setup.cc
+          commands/cluster.cc commands/complete.cc commands/context.cc commands/disk.cc commands/fetch.cc
+          commands/get.cc commands/groups.cc terminal/interrupt.cc connection/lasting_client.cc terminal/list_printer.cc
+          top/live_terminal.cc main.cc commands/members.cc terminal/password.cc terminal/patient_output.cc
+          terminal/printer.cc commands/pub.cc commands/publishers.cc commands/put.cc terminal/question.cc
+          commands/recover.cc bench/replay_bench.cc commands/request.cc backup/restore.cc backup/restored_keys.cc
+          backup/restored_topics.cc commands/rights.cc commands/sessions.cc terminal/standard_input.cc
+          commands/status.cc commands/sub.cc commands/subscriptions.cc top/top.cc top/top_feed.cc
+          commands/topic_delete.cc commands/topic_settings.cc commands/topics.cc commands/wait.cc
   DEPS belfry_cli_core belfry_idle_executor belfry_load_client belfry::client belfry_rpc belfry_crypt)
 set_target_properties(belfry_cli PROPERTIES OUTPUT_NAME belfry)
 

@@ -8,11 +8,11 @@
 #include <utility>
 #include <variant>
 
-#include "cli/command_line.h"
-#include "cli/commands.h"
-#include "cli/completion.h"
-#include "cli/password.h"
-#include "cli/printer.h"
+#include "cli/commands/commands.h"
+#include "cli/options/command_line.h"
+#include "cli/options/completion.h"
+#include "cli/terminal/password.h"
+#include "cli/terminal/printer.h"
 
 namespace belfry::cli {
 namespace {

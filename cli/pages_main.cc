@@ -2,9 +2,9 @@
 #include <cstdio>
 #include <string>
 
-#include "cli/command_reference.h"
-#include "cli/completion.h"
-#include "cli/manual_page.h"
+#include "cli/options/command_reference.h"
+#include "cli/options/completion.h"
+#include "cli/options/manual_page.h"
 #include "common/version.h"
 
 namespace belfry::cli {

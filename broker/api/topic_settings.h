@@ -6,7 +6,7 @@
 #pragma once
 
 #include "belfry/v1/admin.pb.h"
-#include "broker/store/topic_change.h"
+#include "broker/store/settings/topic_change.h"
 #include "common/status.h"
 #include "common/topic/topic_settings.h"
 

@@ -24,7 +24,7 @@ struct CommandLine {
   bool check_config = false;
   bool print_config = false;
   bool reload = false;
-  // Asked by `belfry restore` alone: see store/restoring.h.
+  // Asked by `belfry restore` alone: see store/backup/restoring.h.
   std::optional<std::string> restored_path;
 };
 

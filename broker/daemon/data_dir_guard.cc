@@ -11,7 +11,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "broker/store/pinned_directory.h"
+#include "broker/store/files/pinned_directory.h"
 
 namespace belfry::daemon {
 

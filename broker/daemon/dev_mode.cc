@@ -9,7 +9,7 @@
 #include <filesystem>
 
 #include "broker/daemon/start_check.h"
-#include "broker/store/file_bytes.h"
+#include "broker/store/files/file_bytes.h"
 #include "common/unix_address.h"
 
 namespace belfry::daemon {

@@ -33,7 +33,7 @@
 #include "broker/observability/line_writer.h"
 #include "broker/observability/logging.h"
 #include "broker/replicas/settings/shared_settings_file.h"
-#include "broker/store/restoring.h"
+#include "broker/store/backup/restoring.h"
 #include "common/clock.h"
 
 namespace {

@@ -5,7 +5,7 @@
 #include <chrono>
 
 #include "broker/replicas/raft/raft_library.h"
-#include "broker/store/rocks_store.h"
+#include "broker/store/rocks/rocks_store.h"
 #include "common/duration.h"
 
 namespace belfry::daemon {

@@ -12,7 +12,7 @@
 
 #include "broker/replicas/remote/shard_map.h"
 #include "broker/replicas/remote/wanted_placement.h"
-#include "broker/store/backup.h"
+#include "broker/store/backup/backup.h"
 #include "common/fnv1a.h"
 
 namespace belfry::daemon {

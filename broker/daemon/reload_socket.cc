@@ -14,8 +14,8 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/store/crash_counter.h"
-#include "broker/store/file_bytes.h"
+#include "broker/store/files/crash_counter.h"
+#include "broker/store/files/file_bytes.h"
 
 namespace belfry::daemon {
 namespace {

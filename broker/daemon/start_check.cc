@@ -20,8 +20,8 @@
 #include "broker/daemon/redis_upstream.h"
 #include "broker/frontend/pusher/apps.h"
 #include "broker/replicas/settings/shared_settings_file.h"
-#include "broker/store/crash_counter.h"
-#include "broker/store/settings_file.h"
+#include "broker/store/files/crash_counter.h"
+#include "broker/store/settings/settings_file.h"
 #include "common/unix_address.h"
 
 namespace belfry::daemon {

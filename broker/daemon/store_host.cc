@@ -9,10 +9,10 @@
 
 #include "broker/config/topic_tables.h"
 #include "broker/daemon/disk_use.h"
-#include "broker/store/crash_counter.h"
-#include "broker/store/file_bytes.h"
-#include "broker/store/pinned_directory.h"
-#include "broker/store/settings_file.h"
+#include "broker/store/files/crash_counter.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/files/pinned_directory.h"
+#include "broker/store/settings/settings_file.h"
 
 namespace belfry::daemon {
 namespace {

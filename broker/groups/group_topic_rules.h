@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "belfry/v1/groups.pb.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/settings/topic_catalog.h"
 #include "common/status.h"
 
 namespace belfry::groups {

@@ -35,7 +35,7 @@
 #include "broker/peers/seed_resolver.h"
 #include "broker/reactors/broker_reactor.h"
 #include "broker/replicas/shared_topics.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/settings/topic_catalog.h"
 #include "common/clock.h"
 #include "common/error_code.h"
 #include "common/mutex.h"

@@ -23,7 +23,7 @@
 #include "broker/replicas/moves/places.h"
 #include "broker/replicas/moves/waiting_appends.h"
 #include "broker/replicas/settings/led_log_settings.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/settings/topic_catalog.h"
 
 namespace belfry::replicas {
 

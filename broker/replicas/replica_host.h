@@ -46,7 +46,7 @@
 #include "broker/replicas/remote/wanted_placement.h"
 #include "broker/replicas/settings/settings_exchange.h"
 #include "broker/replicas/storage_nodes.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/settings/topic_catalog.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/on_demand_worker.h"

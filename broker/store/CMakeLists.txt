@@ -1,21 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 # Apart from the log on disk, so that the simulation need not link RocksDB.
 belfry_library(belfry_store_memory
-  SOURCES append_plan.cc chunk.cc forgotten_logs.cc holder_watch.cc latest_values.cc lease_queues.cc memory_log.cc
-          producer_cache.cc producer_window.cc value_chunk.cc value_table.cc
+  SOURCES log/append_plan.cc log/chunk.cc log/forgotten_logs.cc entries/holder_watch.cc entries/latest_values.cc
+          entries/lease_queues.cc log/memory_log.cc log/producer_cache.cc log/producer_window.cc entries/value_chunk.cc
+          entries/value_table.cc
   DEPS belfry_core belfry_workers PkgConfig::XXHASH)
 
-belfry_library(belfry_store_files SOURCES directory_lock.cc file_bytes.cc directory_reader.cc journal_file.cc pinned_directory.cc
+belfry_library(belfry_store_files SOURCES files/directory_lock.cc files/file_bytes.cc files/directory_reader.cc files/journal_file.cc files/pinned_directory.cc
   DEPS belfry_common fmt::fmt)
 
 # Which topics have replay, over any stores.
 belfry_library(belfry_store_catalog
-  SOURCES backup.cc crash_counter.cc group_state_file.cc losses.cc offline_rules.cc restore_marker.cc rule_layers.cc settings_file.cc store_listing.cc
-          topic_catalog.cc topic_change.cc topic_rules.cc topic_scope.cc
+  SOURCES backup/backup.cc files/crash_counter.cc backup/group_state_file.cc settings/losses.cc
+          settings/offline_rules.cc backup/restore_marker.cc settings/rule_layers.cc settings/settings_file.cc
+          settings/store_listing.cc settings/topic_catalog.cc settings/topic_change.cc settings/topic_rules.cc
+          settings/topic_scope.cc
   DEPS belfry_store_files belfry_store_memory belfry_topic)
 
 belfry_library(belfry_store
-  SOURCES disk_keeper.cc disk_log.cc disk_reader.cc disk_values.cc disk_writer.cc forgotten_rows.cc idempotency_rows.cc keeper_thread.cc merge_room.cc moving_log.cc no_recycled_logs.cc producer_sweep.cc recent_values.cc restoring.cc rocks_store.cc
-          room_for_tables.cc row_eraser.cc space_watch.cc store_format.cc store_opening.cc storage_times.cc store_seal.cc table_check.cc table_space.cc tip_file.cc tip_keeper.cc topic_scan.cc value_rows.cc visible_file.cc
-          write_group.cc write_probe.cc
+  SOURCES disk/disk_keeper.cc disk/disk_log.cc disk/disk_reader.cc disk/disk_values.cc disk/disk_writer.cc
+          disk/forgotten_rows.cc disk/idempotency_rows.cc disk/keeper_thread.cc rocks/merge_room.cc disk/moving_log.cc
+          rocks/no_recycled_logs.cc disk/producer_sweep.cc disk/recent_values.cc backup/restoring.cc
+          rocks/rocks_store.cc rocks/room_for_tables.cc rocks/row_eraser.cc rocks/space_watch.cc rocks/store_format.cc
+          disk/store_opening.cc disk/storage_times.cc rocks/store_seal.cc rocks/table_check.cc rocks/table_space.cc
+          recovery/tip_file.cc recovery/tip_keeper.cc disk/topic_scan.cc disk/value_rows.cc recovery/visible_file.cc
+          disk/write_group.cc recovery/write_probe.cc
   DEPS belfry_store_catalog belfry_observability RocksDB::rocksdb-shared PkgConfig::XXHASH fmt::fmt)

@@ -22,8 +22,8 @@
 #include <vector>
 
 #include "broker/core/message/record.h"
-#include "broker/store/rocks_store.h"
-#include "broker/store/store_format.h"
+#include "broker/store/rocks/rocks_store.h"
+#include "broker/store/rocks/store_format.h"
 #include "common/clock.h"
 
 namespace belfry::store {

@@ -19,10 +19,10 @@
 #include <string>
 #include <vector>
 
-#include "broker/store/disk_log.h"
-#include "broker/store/rocks_store.h"
-#include "broker/store/store_format.h"
-#include "broker/store/tip_file.h"
+#include "broker/store/disk/disk_log.h"
+#include "broker/store/recovery/tip_file.h"
+#include "broker/store/rocks/rocks_store.h"
+#include "broker/store/rocks/store_format.h"
 #include "common/check.h"
 #include "common/mutex.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/store/holder_watch.h"
+#include "broker/store/entries/holder_watch.h"
 #include "common/message_id.h"
 #include "common/wire/header_block.h"
 #include "tests/contract/log_harness.h"

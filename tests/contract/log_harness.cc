@@ -7,8 +7,8 @@
 #include <ostream>
 
 #include "broker/replicas/disk/raft_driver.h"
-#include "broker/store/disk_log.h"
-#include "broker/store/memory_log.h"
+#include "broker/store/disk/disk_log.h"
+#include "broker/store/log/memory_log.h"
 #include "common/wire/message_view.h"
 #include "tests/support/rocksdb_races.h"
 

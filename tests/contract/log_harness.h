@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "broker/replicas/disk/raft_host.h"
-#include "broker/store/topic_store.h"
+#include "broker/store/log/topic_store.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "tests/support/log_lines.h"

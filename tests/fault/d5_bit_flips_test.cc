@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <random>
 
-#include "broker/store/settings_file.h"
+#include "broker/store/settings/settings_file.h"
 #include "tests/fault/replay_traffic.h"
 #include "tests/fault/store_broker.h"
 #include "tests/fault/store_specimen.h"

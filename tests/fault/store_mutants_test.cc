@@ -13,7 +13,7 @@
 #include "broker/core/node/mutant.h"
 #include "broker/core/replay/message_log.h"
 #include "broker/observability/logging.h"
-#include "broker/store/disk_log.h"
+#include "broker/store/disk/disk_log.h"
 #include "common/check.h"
 #include "tests/fault/loop_disk.h"
 

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "broker/store/tip_file.h"
+#include "broker/store/recovery/tip_file.h"
 #include "tests/support/belfryd_process.h"
 
 namespace belfry::test {

@@ -16,7 +16,7 @@
 
 #include "belfry/position_store.h"
 #include "broker/frontend/web/stream_position.h"
-#include "cli/start_text.h"
+#include "cli/options/start_text.h"
 #include "common/fnv1a.h"
 #include "common/topic/topic.h"
 #include "tests/fuzz/byte_source.h"

@@ -8,12 +8,12 @@
 #include <string>
 #include <string_view>
 
-#include "broker/store/chunk.h"
-#include "broker/store/memory_log.h"
-#include "broker/store/store_bytes.h"
-#include "broker/store/store_format.h"
-#include "broker/store/store_seal.h"
-#include "broker/store/tip_file.h"
+#include "broker/store/files/store_bytes.h"
+#include "broker/store/log/chunk.h"
+#include "broker/store/log/memory_log.h"
+#include "broker/store/recovery/tip_file.h"
+#include "broker/store/rocks/store_format.h"
+#include "broker/store/rocks/store_seal.h"
 
 namespace {
 

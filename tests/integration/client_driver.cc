@@ -24,8 +24,8 @@
 #include <vector>
 
 #include "belfry/belfry.h"
-#include "cli/event_format.h"
-#include "cli/json_writer.h"
+#include "cli/output/event_format.h"
+#include "cli/text/json_writer.h"
 #include "common/check.h"
 #include "common/error_code.h"
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/store/fail_stop.h"
+#include "broker/store/recovery/fail_stop.h"
 
 namespace belfry::sim {
 

@@ -8,8 +8,8 @@
 #include <set>
 #include <utility>
 
-#include "broker/store/store_format.h"
-#include "broker/store/store_seal.h"
+#include "broker/store/rocks/store_format.h"
+#include "broker/store/rocks/store_seal.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::sim {

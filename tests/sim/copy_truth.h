@@ -26,7 +26,7 @@
 #include "broker/core/message/position.h"
 #include "broker/replicas/disk/replica_store.h"
 #include "broker/replicas/raft/raft_log.h"
-#include "broker/store/rocks_store.h"
+#include "broker/store/rocks/rocks_store.h"
 
 namespace belfry::sim {
 

@@ -18,7 +18,7 @@
 #include <string>
 
 #include "broker/core/node/mutant.h"
-#include "broker/store/holder_watch.h"
+#include "broker/store/entries/holder_watch.h"
 #include "common/wire/header_block.h"
 #include "tests/sim/folder.h"
 #include "tests/sim/group_copy.h"

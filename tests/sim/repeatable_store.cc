@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Linked into every simulation.
-#include "broker/store/simulation_hooks.h"
+#include "broker/store/log/simulation_hooks.h"
 
 namespace belfry::sim {
 

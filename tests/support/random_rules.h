@@ -7,7 +7,7 @@
 #include <random>
 #include <string_view>
 
-#include "broker/store/topic_rules.h"
+#include "broker/store/settings/topic_rules.h"
 
 namespace belfry::test {
 

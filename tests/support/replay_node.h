@@ -15,7 +15,7 @@
 
 #include "broker/core/commit_dispatcher.h"
 #include "broker/core/replay/replay_catalog.h"
-#include "broker/store/memory_log.h"
+#include "broker/store/log/memory_log.h"
 #include "tests/support/hand_driven_node.h"
 
 namespace belfry::test {

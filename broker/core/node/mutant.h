@@ -166,7 +166,7 @@ enum class Mutant : uint8_t {
   kListNotStored,
   kLeaseWithOtherSettings,
   kInformedWithoutLease,
-  // broker/replicas/moves, led_topics.cc; broker/store/moving_log.cc
+  // broker/replicas/moves, led_topics.cc; broker/store/disk/moving_log.cc
   kSettledWithoutSource,
   kOldLeaderHasNoLogs,
   kLogMadeInGroupTooEarly,
@@ -205,7 +205,7 @@ enum class Mutant : uint8_t {
   kMovedSubscriberUncounted,
   kCrossedCutIgnored,
   kNextLeaderLacksCut,
-  // publishing/ingress.cc; broker/store/idempotency_rows.cc
+  // publishing/ingress.cc; broker/store/disk/idempotency_rows.cc
   kIdempotencyKeyWithoutUser,
   kIdempotencyKeyNotStored,
 };

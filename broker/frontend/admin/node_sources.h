@@ -19,7 +19,7 @@
 #include "broker/core/broker.h"
 #include "broker/frontend/admin/node_history.h"
 #include "broker/observability/readiness.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/settings/topic_catalog.h"
 #include "common/clock.h"
 
 namespace belfry::frontend::admin {

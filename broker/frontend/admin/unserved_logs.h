@@ -17,7 +17,7 @@
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "belfry/v1/admin.pb.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/settings/topic_catalog.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/on_demand_worker.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "belfry/v1/admin.pb.h"
-#include "broker/store/group_state_file.h"
+#include "broker/store/backup/group_state_file.h"
 #include "common/topic/group_topics.h"
 #include "net/rpc/typed_method.h"
 

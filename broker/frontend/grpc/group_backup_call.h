@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Admin.BackupGroups: lists the state topics of all consumer groups, and streams their key-value
-// entries from their leaders, at the caller's pace (store/group_state_file.h).
+// entries from their leaders, at the caller's pace (store/backup/group_state_file.h).
 //
 // Threads: Confined to the call's reactor. Ownership: owned by the connection, as every
 // CallHandler.

@@ -11,7 +11,7 @@
 
 #include "broker/frontend/admin/permission.h"
 #include "broker/frontend/grpc/service_context.h"
-#include "broker/store/topic_rules.h"
+#include "broker/store/settings/topic_rules.h"
 #include "net/rpc/call.h"
 
 namespace belfry::frontend::grpc {

@@ -18,7 +18,7 @@
 #include "broker/frontend/admin/node_sources.h"
 #include "broker/frontend/admin/overview_board.h"
 #include "broker/frontend/grpc/repeated_breaks.h"
-#include "broker/store/backup.h"
+#include "broker/store/backup/backup.h"
 #include "common/clock.h"
 #include "common/error_code.h"
 #include "common/status.h"

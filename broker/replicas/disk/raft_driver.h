@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "broker/replicas/disk/raft_host.h"
-#include "broker/store/group_threads.h"
+#include "broker/store/disk/group_threads.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/workers.h"

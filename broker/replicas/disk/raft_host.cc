@@ -11,10 +11,10 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
-#include "broker/store/chunk.h"
-#include "broker/store/file_bytes.h"
-#include "broker/store/store_bytes.h"
-#include "broker/store/store_seal.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/files/store_bytes.h"
+#include "broker/store/log/chunk.h"
+#include "broker/store/rocks/store_seal.h"
 #include "common/check.h"
 #include "common/random_id.h"
 

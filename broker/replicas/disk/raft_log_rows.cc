@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "broker/store/store_bytes.h"
-#include "broker/store/store_seal.h"
+#include "broker/store/files/store_bytes.h"
+#include "broker/store/rocks/store_seal.h"
 
 namespace belfry::replicas {
 namespace {

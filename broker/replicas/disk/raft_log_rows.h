@@ -12,7 +12,7 @@
 #include <functional>
 
 #include "broker/replicas/raft/raft_log.h"
-#include "broker/store/rocks_store.h"
+#include "broker/store/rocks/rocks_store.h"
 #include "common/status.h"
 
 namespace belfry::replicas {

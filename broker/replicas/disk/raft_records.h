@@ -26,7 +26,7 @@
 
 #include "broker/replicas/disk/segment_files.h"
 #include "broker/replicas/raft/raft_log.h"
-#include "broker/store/store_bytes.h"
+#include "broker/store/files/store_bytes.h"
 
 namespace belfry::replicas {
 

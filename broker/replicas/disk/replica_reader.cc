@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/store/store_format.h"
+#include "broker/store/rocks/store_format.h"
 
 namespace belfry::replicas {
 

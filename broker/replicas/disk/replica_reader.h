@@ -13,8 +13,8 @@
 #include <string>
 
 #include "broker/core/replay/message_log.h"
-#include "broker/store/disk_reader.h"
-#include "broker/store/rocks_store.h"
+#include "broker/store/disk/disk_reader.h"
+#include "broker/store/rocks/rocks_store.h"
 
 namespace belfry::replicas {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "broker/store/store_format.h"
+#include "broker/store/rocks/store_format.h"
 
 namespace belfry::replicas {
 namespace {

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "broker/core/message/position.h"
-#include "broker/store/rocks_store.h"
-#include "broker/store/table_space.h"
+#include "broker/store/rocks/rocks_store.h"
+#include "broker/store/rocks/table_space.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 

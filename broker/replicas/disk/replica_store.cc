@@ -9,13 +9,13 @@
 
 #include "broker/core/node/mutant.h"
 #include "broker/replicas/raft/raft_core.h"
-#include "broker/store/append_plan.h"
-#include "broker/store/fail_stop.h"
-#include "broker/store/file_bytes.h"
-#include "broker/store/store_bytes.h"
-#include "broker/store/store_format.h"
-#include "broker/store/store_opening.h"
-#include "broker/store/store_seal.h"
+#include "broker/store/disk/store_opening.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/files/store_bytes.h"
+#include "broker/store/log/append_plan.h"
+#include "broker/store/recovery/fail_stop.h"
+#include "broker/store/rocks/store_format.h"
+#include "broker/store/rocks/store_seal.h"
 #include "common/check.h"
 
 namespace belfry::replicas {

@@ -7,11 +7,11 @@
 #include <limits>
 #include <vector>
 
-#include "broker/store/file_bytes.h"
-#include "broker/store/pinned_directory.h"
-#include "broker/store/rocks_store.h"
-#include "broker/store/store_bytes.h"
-#include "broker/store/store_seal.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/files/pinned_directory.h"
+#include "broker/store/files/store_bytes.h"
+#include "broker/store/rocks/rocks_store.h"
+#include "broker/store/rocks/store_seal.h"
 #include "common/check.h"
 
 namespace belfry::replicas {

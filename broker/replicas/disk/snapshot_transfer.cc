@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <utility>
 
-#include "broker/store/file_bytes.h"
-#include "broker/store/store_bytes.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/files/store_bytes.h"
 
 namespace belfry::replicas {
 namespace {

@@ -31,8 +31,8 @@
 
 #include "broker/observability/logging.h"
 #include "broker/replicas/raft/raft_log.h"
-#include "broker/store/directory_reader.h"
-#include "broker/store/space_watch.h"
+#include "broker/store/files/directory_reader.h"
+#include "broker/store/rocks/space_watch.h"
 #include "common/clock.h"
 #include "common/random_id.h"
 #include "common/status.h"

@@ -25,9 +25,9 @@
 #include "broker/replicas/disk/raft_records.h"
 #include "broker/replicas/disk/segment_files.h"
 #include "broker/replicas/raft/raft_log.h"
-#include "broker/store/directory_lock.h"
-#include "broker/store/rocks_store.h"
-#include "broker/store/write_probe.h"
+#include "broker/store/files/directory_lock.h"
+#include "broker/store/recovery/write_probe.h"
+#include "broker/store/rocks/rocks_store.h"
 #include "common/status.h"
 
 namespace belfry::replicas {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/core/node/mutant.h"
-#include "broker/store/pending_changes.h"
+#include "broker/store/files/pending_changes.h"
 
 namespace belfry::replicas {
 namespace {

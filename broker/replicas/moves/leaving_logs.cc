@@ -9,7 +9,7 @@
 
 #include "broker/core/node/mutant.h"
 #include "broker/replicas/moves/arriving_logs.h"
-#include "broker/store/pending_changes.h"
+#include "broker/store/files/pending_changes.h"
 
 namespace belfry::replicas {
 namespace {

@@ -17,7 +17,7 @@
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/replicas/moves/places.h"
 #include "broker/replicas/remote/wanted_placement.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/settings/topic_catalog.h"
 
 namespace belfry::replicas {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "broker/store/append_plan.h"
+#include "broker/store/log/append_plan.h"
 
 namespace belfry::replicas {
 namespace {

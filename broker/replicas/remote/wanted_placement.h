@@ -15,7 +15,7 @@
 #include <string>
 
 #include "broker/replicas/remote/shard_map.h"
-#include "broker/store/topic_rules.h"
+#include "broker/store/settings/topic_rules.h"
 #include "common/mutex.h"
 #include "common/status.h"
 

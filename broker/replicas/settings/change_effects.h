@@ -14,7 +14,7 @@
 #include "belfry/v1/admin.pb.h"
 #include "broker/replicas/remote/shard_map.h"
 #include "broker/replicas/settings/settings_exchange.h"
-#include "broker/store/topic_change.h"
+#include "broker/store/settings/topic_change.h"
 
 namespace belfry::replicas {
 

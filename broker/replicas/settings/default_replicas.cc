@@ -10,7 +10,7 @@
 #include <set>
 #include <string_view>
 
-#include "broker/store/rule_layers.h"
+#include "broker/store/settings/rule_layers.h"
 #include "common/topic/rule_filter.h"
 
 namespace belfry::replicas {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/store/topic_rules.h"
+#include "broker/store/settings/topic_rules.h"
 
 namespace belfry::replicas {
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/store/topic_catalog.h"
-#include "broker/store/topic_scope.h"
-#include "broker/store/topic_store.h"
+#include "broker/store/log/topic_store.h"
+#include "broker/store/settings/topic_catalog.h"
+#include "broker/store/settings/topic_scope.h"
 #include "common/mutex.h"
 
 namespace belfry::replicas {

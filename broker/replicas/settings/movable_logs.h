@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/store/topic_rules.h"
-#include "broker/store/topic_store.h"
+#include "broker/store/log/topic_store.h"
+#include "broker/store/settings/topic_rules.h"
 #include "common/status.h"
 
 namespace belfry::replicas {

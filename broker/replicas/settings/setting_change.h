@@ -28,7 +28,7 @@
 #include "broker/replicas/settings/ballots.h"
 #include "broker/replicas/settings/change_effects.h"
 #include "broker/replicas/settings/open_commands.h"
-#include "broker/store/topic_rules.h"
+#include "broker/store/settings/topic_rules.h"
 #include "common/clock.h"
 #include "common/status.h"
 

@@ -11,8 +11,8 @@
 #include "broker/core/node/mutant.h"
 #include "broker/replicas/settings/change_effects.h"
 #include "broker/replicas/settings/settings_exchange.h"
-#include "broker/store/file_bytes.h"
-#include "broker/store/losses.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/settings/losses.h"
 
 namespace belfry::replicas {
 

@@ -15,8 +15,8 @@
 #include "broker/replicas/remote/wanted_placement.h"
 #include "broker/replicas/settings/bootstrap.h"
 #include "broker/replicas/settings/default_replicas.h"
-#include "broker/store/losses.h"
-#include "broker/store/restore_marker.h"
+#include "broker/store/backup/restore_marker.h"
+#include "broker/store/settings/losses.h"
 
 namespace belfry::replicas {
 namespace {

@@ -40,7 +40,7 @@
 #include "broker/replicas/settings/service_announcer.h"
 #include "broker/replicas/settings/shared_settings.h"
 #include "broker/replicas/settings/shared_settings_file.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/settings/topic_catalog.h"
 #include "common/clock.h"
 #include "common/mutex.h"
 #include "common/workers.h"

@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "belfry/peer/v1/peer.pb.h"
-#include "broker/store/topic_rules.h"
+#include "broker/store/settings/topic_rules.h"
 
 namespace belfry::replicas {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "broker/core/node/mutant.h"
-#include "broker/store/file_bytes.h"
-#include "broker/store/settings_file.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/settings/settings_file.h"
 #include "common/fnv1a.h"
 
 namespace belfry::replicas {

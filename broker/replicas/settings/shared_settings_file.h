@@ -4,7 +4,7 @@
 //
 //     format 1 = "belfry-shared-settings 1 " check "\n" peer::v1::SharedSettings
 //     check    = FNV-1a 64 of the message, 16 hexadecimal digits
-//     format 2 = "belfry-shared-settings 2\n" line, as the whole of a store/journal_file.h
+//     format 2 = "belfry-shared-settings 2\n" line, as the whole of a store/files/journal_file.h
 //
 // The text of each line is a peer::v1::SharedSettings in base64. The first line has all settings,
 // and each appended line has the settings that changed. Every line also has the node's
@@ -21,8 +21,8 @@
 #include <string>
 
 #include "broker/replicas/settings/shared_settings.h"
-#include "broker/store/journal_file.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/files/journal_file.h"
+#include "broker/store/settings/topic_catalog.h"
 #include "common/status.h"
 
 namespace belfry::replicas {

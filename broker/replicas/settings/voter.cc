@@ -7,7 +7,7 @@
 
 #include "broker/cluster/looks.h"
 #include "broker/replicas/settings/change_effects.h"
-#include "broker/store/losses.h"
+#include "broker/store/settings/losses.h"
 
 namespace belfry::replicas {
 namespace {

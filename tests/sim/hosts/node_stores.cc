@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <utility>
 
-#include "broker/store/disk_log.h"
-#include "broker/store/rocks_store.h"
+#include "broker/store/disk/disk_log.h"
+#include "broker/store/rocks/rocks_store.h"
 #include "common/check.h"
 #include "tests/support/run_at_once.h"
 

@@ -12,9 +12,9 @@
 
 #include "broker/core/node/node.h"
 #include "broker/observability/logging.h"
-#include "broker/store/disk_log_options.h"
-#include "broker/store/memory_log.h"
-#include "broker/store/topic_catalog.h"
+#include "broker/store/disk/disk_log_options.h"
+#include "broker/store/log/memory_log.h"
+#include "broker/store/settings/topic_catalog.h"
 #include "tests/sim/env_without_merges.h"
 
 namespace belfry::sim {

@@ -7,7 +7,7 @@
 #include <future>
 #include <utility>
 
-#include "broker/store/memory_log.h"
+#include "broker/store/log/memory_log.h"
 
 namespace belfry::sim {
 

@@ -26,7 +26,7 @@
 #include <vector>
 
 #include "broker/core/message/gap.h"
-#include "broker/store/topic_rules.h"
+#include "broker/store/settings/topic_rules.h"
 #include "common/clock.h"
 #include "common/topic/filter.h"
 

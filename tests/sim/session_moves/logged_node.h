@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "broker/core/commit_dispatcher.h"
-#include "broker/store/memory_log.h"
+#include "broker/store/log/memory_log.h"
 #include "tests/support/hand_driven_cluster.h"
 
 namespace belfry::sim {

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "broker/store/settings_file.h"
+#include "broker/store/settings/settings_file.h"
 #include "common/check.h"
 #include "tests/sim/settings/rules_at_start.h"
 

@@ -18,7 +18,7 @@
 
 #include "belfry/v1/admin.pb.h"
 #include "broker/core/replay/replay_topic.h"
-#include "broker/store/topic_rules.h"
+#include "broker/store/settings/topic_rules.h"
 #include "common/clock.h"
 #include "common/status.h"
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/store/memory_log.h"
+#include "broker/store/log/memory_log.h"
 #include "tests/support/run_at_once.h"
 
 namespace belfry::sim {

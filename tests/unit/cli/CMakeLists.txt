@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 belfry_test(cli_test
-  SOURCES admin_report_test.cc amount_text_test.cc cluster_report_test.cc command_line_test.cc completion_test.cc
-          display_width_test.cc event_format_test.cc file_copy_test.cc json_writer_test.cc leader_watch_test.cc
-          loss_tally_test.cc manual_page_test.cc node_change_test.cc option_values_test.cc other_words_test.cc problem_test.cc progress_test.cc
-          report_test.cc rights_report_test.cc start_text_test.cc table_test.cc text_lines_test.cc text_test.cc
-          top_view_test.cc value_format_test.cc
+  SOURCES output/admin_report_test.cc text/amount_text_test.cc output/cluster_report_test.cc
+          options/command_line_test.cc options/completion_test.cc text/display_width_test.cc output/event_format_test.cc
+          backup/file_copy_test.cc text/json_writer_test.cc commands/leader_watch_test.cc output/loss_tally_test.cc
+          options/manual_page_test.cc output/node_change_test.cc options/option_values_test.cc
+          options/other_words_test.cc connection/problem_test.cc terminal/progress_test.cc output/report_test.cc
+          output/rights_report_test.cc options/start_text_test.cc terminal/table_test.cc text/text_lines_test.cc
+          text/text_test.cc top/top_view_test.cc output/value_format_test.cc
   DEPS belfry_cli_core belfry_client_core
   LABELS unit)
 belfry_test(idle_executor_test
-  THREADS idle_executor_test.cc
+  THREADS connection/idle_executor_test.cc
   DEPS belfry_idle_executor belfry_client_core
   LABELS unit)

@@ -12,7 +12,7 @@
 #include <variant>
 #include <vector>
 
-#include "cli/command_line.h"
+#include "cli/options/command_line.h"
 
 namespace belfry::cli {
 

@@ -8,7 +8,7 @@
 #include <future>
 #include <string>
 
-#include "broker/store/memory_log.h"
+#include "broker/store/log/memory_log.h"
 #include "tests/support/hand_driven_node.h"
 
 namespace belfry::core {

@@ -16,7 +16,7 @@
 #include <system_error>
 #include <vector>
 
-#include "broker/store/tip_file.h"
+#include "broker/store/recovery/tip_file.h"
 #include "tests/contract/log_harness.h"
 #include "tests/support/belfryd_process.h"
 

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "broker/store/memory_log.h"
+#include "broker/store/log/memory_log.h"
 #include "tests/support/replay_node.h"
 
 namespace belfry::frontend::admin {

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <future>
 
-#include "broker/store/memory_log.h"
+#include "broker/store/log/memory_log.h"
 #include "tests/support/temp_folder.h"
 #include "tests/unit/broker/frontend/grpc/admin_harness.h"
 

@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
-#include "broker/store/memory_log.h"
-#include "broker/store/store_format.h"
+#include "broker/store/log/memory_log.h"
+#include "broker/store/rocks/store_format.h"
 #include "tests/contract/log_harness.h"
 #include "tests/support/run_at_once.h"
 #include "tests/support/temp_folder.h"

@@ -7,7 +7,7 @@
 #include <random>
 #include <string>
 
-#include "broker/store/store_format.h"
+#include "broker/store/rocks/store_format.h"
 #include "tests/support/log_lines.h"
 #include "tests/support/temp_folder.h"
 

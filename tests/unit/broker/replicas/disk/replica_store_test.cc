@@ -6,7 +6,7 @@
 #include <functional>
 #include <optional>
 
-#include "broker/store/keeper_thread.h"
+#include "broker/store/disk/keeper_thread.h"
 #include "tests/contract/log_harness.h"
 #include "tests/support/temp_folder.h"
 

@@ -11,7 +11,7 @@
 #include <iterator>
 #include <string>
 
-#include "broker/store/file_bytes.h"
+#include "broker/store/files/file_bytes.h"
 #include "common/clock.h"
 #include "tests/support/temp_folder.h"
 

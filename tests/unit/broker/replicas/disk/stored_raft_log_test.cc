@@ -16,11 +16,11 @@
 #include <string>
 #include <vector>
 
-#include "broker/store/file_bytes.h"
-#include "broker/store/store_bytes.h"
-#include "broker/store/store_format.h"
-#include "broker/store/store_opening.h"
-#include "broker/store/store_seal.h"
+#include "broker/store/disk/store_opening.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/files/store_bytes.h"
+#include "broker/store/rocks/store_format.h"
+#include "broker/store/rocks/store_seal.h"
 #include "tests/contract/log_harness.h"
 #include "tests/support/temp_folder.h"
 

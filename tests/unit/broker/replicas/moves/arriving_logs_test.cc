@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // When a node answers for topics that another place may have had. That the logs come as they were,
-// tests/unit/broker/store/moving_log_test.cc.
+// tests/unit/broker/store/disk/moving_log_test.cc.
 #include "broker/replicas/moves/arriving_logs.h"
 
 #include <gmock/gmock.h>

@@ -6,9 +6,9 @@
 
 #include "broker/replicas/remote/wanted_placement.h"
 #include "broker/replicas/settings/shared_settings.h"
-#include "broker/store/restore_marker.h"
-#include "broker/store/settings_file.h"
-#include "broker/store/topic_change.h"
+#include "broker/store/backup/restore_marker.h"
+#include "broker/store/settings/settings_file.h"
+#include "broker/store/settings/topic_change.h"
 #include "tests/support/temp_folder.h"
 
 namespace belfry::replicas {

@@ -16,8 +16,8 @@
 #include <thread>
 #include <vector>
 
-#include "broker/store/memory_log.h"
-#include "broker/store/settings_file.h"
+#include "broker/store/log/memory_log.h"
+#include "broker/store/settings/settings_file.h"
 #include "tests/support/hand_driven_cluster.h"
 #include "tests/support/temp_folder.h"
 

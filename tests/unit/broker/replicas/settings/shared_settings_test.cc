@@ -8,8 +8,8 @@
 
 #include "broker/replicas/settings/local_settings.h"
 #include "broker/replicas/settings/shared_settings_file.h"
-#include "broker/store/file_bytes.h"
-#include "broker/store/settings_file.h"
+#include "broker/store/files/file_bytes.h"
+#include "broker/store/settings/settings_file.h"
 #include "tests/support/places.h"
 #include "tests/support/temp_folder.h"
 

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Counts the messages and key-value entries that a change of settings would delete, for the
+// operator's confirmation prompt and for the node's log.
+//
+// Threads: a value.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "broker/core/replay/replay_topic.h"
+#include "broker/store/log/topic_store.h"
+#include "broker/store/settings/partial_settings.h"
+
+namespace belfry::store {
+
+// A lower retention in [[topics]] is consent. A missing `keys` may be an oversight.
+inline constexpr SettingFields kTablesMayShrink = field::kAll & ~field::kKeys;
+
+// Returns true if a log may lose data under `next`, ignoring lower limits in the fields
+// `may_shrink`.
+bool Tightens(const TopicSettings& before, const TopicSettings& next, SettingFields may_shrink);
+
+class Losses {
+ public:
+  // Counts a log that is deleted entirely.
+  void Add(const core::ReplayTopic& log);
+  // Counts what lower limits remove from a log that stays, ignoring the fields `may_shrink`. May
+  // block on the disk.
+  void AddShrinking(const TopicStore& store, const core::ReplayTopic& log,
+                    const TopicSettings& before, const TopicSettings& next,
+                    SettingFields may_shrink);
+
+  bool any() const { return !topics_.empty(); }
+  // Returns text such as "3 messages and 1 key-value entry of 2 topics: a, b".
+  std::string Text() const;
+
+ private:
+  void Count(const core::ReplayTopic& log, uint64_t messages, uint64_t values);
+
+  uint64_t messages_ = 0;
+  uint64_t values_ = 0;
+  // True if messages_ is only an upper bound, as it is for limits on age and size.
+  bool at_most_ = false;
+  std::set<std::string> topics_;
+};
+
+}  // namespace belfry::store

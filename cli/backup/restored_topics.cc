@@ -1,0 +1,466 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/backup/restored_topics.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "cli/backup/backup_broker.h"
+#include "cli/connection/admin.h"
+#include "cli/connection/admin_problem.h"
+#include "cli/connection/connect_problem.h"
+#include "cli/output/message_fields.h"
+#include "cli/terminal/printer.h"
+#include "cli/text/amount_text.h"
+#include "cli/text/json_writer.h"
+#include "cli/text/text.h"
+#include "common/headers.h"
+#include "common/quantity.h"
+#include "common/topic/filter.h"
+
+namespace belfry::cli {
+namespace {
+
+// Publishes without an outcome: a disk syncs them together.
+constexpr size_t kWindow = 1000;
+// A group of nodes may get another leader meanwhile.
+constexpr Duration kPublishPatience = std::chrono::seconds(30);
+
+constexpr size_t kNamesShown = 8;
+
+std::string NamesText(const std::vector<std::string>& names) {
+  const size_t shown = std::min(names.size(), kNamesShown);
+  std::string text =
+      TerminalText(fmt::format("{}", fmt::join(names.begin(), names.begin() + shown, ", ")));
+  if (shown < names.size()) text += fmt::format(" and {} more", names.size() - shown);
+  return text;
+}
+
+// Which message of its log it is.
+std::string PlaceOf(const Message& message) {
+  const MessageFields fields = FieldsOf(message);
+  return fmt::format("{}@{}", fields.position.value_or(Position()).offset,
+                     Rfc3339(fields.time_unix_us));
+}
+
+// A message may come back for the second time. Without an origin, the header was only forwarded.
+std::string FirstPlaceOf(const Message& message) {
+  const auto place = message.Header(kRestoredHeader);
+  return place && message.Header(kOriginHeader) ? std::string(*place) : PlaceOf(message);
+}
+
+// Tells a message that 0.3 has restored from one that only forwards its header.
+std::string CopyOf(std::string_view place, const Message& message) {
+  const std::hash<std::string_view> hash;
+  return fmt::format("{} {} {}", place, hash(message.key()), hash(message.payload()));
+}
+
+// What release 0.3 has restored has no origin, but a header with OFFSET@TIME of the original.
+std::optional<uint64_t> RestoredOffsetOf(const Message& message) {
+  const std::string_view place = message.Header(kRestoredHeader).value_or("");
+  uint64_t offset = 0;
+  const auto read = std::from_chars(place.data(), place.data() + place.size(), offset);
+  return read.ec == std::errc() ? std::optional(offset) : std::nullopt;
+}
+
+// What is left of its time to live; none: it has no such limit.
+std::optional<std::chrono::milliseconds> TtlLeft(const Message& message) {
+  const std::optional<Duration> ttl =
+      belfry::ParseDuration(message.Header(kValueTtlHeader).value_or(""));
+  if (!ttl) return std::nullopt;
+  return std::chrono::floor<std::chrono::milliseconds>(message.time() + *ttl -
+                                                       std::chrono::system_clock::now());
+}
+
+// An expired value comes back as its removal, because it has replaced an earlier one.
+bool HasExpired(const Message& message) {
+  const auto left = TtlLeft(message);
+  return left && left->count() <= 0;
+}
+
+// `condition` empty: there is none. The broker recognizes a restore by the order of the last
+// headers (broker/core/publishing/identity_headers.h).
+PublishOptions OptionsOf(const Message& message, bool has_expired, const std::string& condition,
+                         Duration patience) {
+  PublishOptions options;
+  options.ack = AckLevel::kStored;
+  options.key = message.key();
+  options.timeout = Millis(std::max(patience, kPublishPatience));
+  message.ForEachHeader([&options](std::string_view name, std::string_view value) {
+    if (name == kRestoredHeader || name == kValueTtlHeader || name == kOriginHeader) return;
+    options.headers.emplace_back(name, value);
+  });
+  if (!condition.empty()) options.headers.emplace_back(kValueIfHeader, condition);
+  options.headers.emplace_back(kRestoredHeader, FirstPlaceOf(message));
+  options.headers.emplace_back(kOriginHeader, message.uid().substr(message.topic().size() + 1));
+  if (has_expired) {
+    options.headers.emplace_back(kRemovedHeader, "expired");
+  } else if (const auto left = TtlLeft(message)) {
+    options.headers.emplace_back(kValueTtlHeader,
+                                 fmt::format("{}ms", std::max<int64_t>(left->count(), 1)));
+  }
+  return options;
+}
+
+}  // namespace
+
+RestoredTopics::RestoredTopics(const GlobalOptions& global, const RestoreCommand& command,
+                               Interrupt& interrupt)
+    : global_(global),
+      command_(command),
+      interrupt_(interrupt),
+      progress_(clock_, Progress::ForPeople(global)) {}
+
+Status RestoredTopics::Connect() {
+  ClientOptions options = OptionsFor(global_);
+  // It may be called before Create returns.
+  std::promise<Client*> made;
+  options.on_state = [this, client = made.get_future().share()](const StateChange& change) {
+    last_reason_.Note(change);
+    if (last_reason_.Hopeless()) client.get()->Close();
+  };
+  Error wrong;
+  broker_ = Client::Create(std::move(options), LoginFor(global_), &wrong);
+  if (broker_ == nullptr) return InvalidArgument(TerminalText(wrong.text) + "; see belfry --help");
+  made.set_value(broker_.get());
+  if (broker_->WaitUntilConnected(Millis(global_.timeout))) return {};
+  return Unavailable(last_reason_.Explain(global_));
+}
+
+Status RestoredTopics::Select(const GlobalOptions& backup) {
+  Error wrong;
+  backup_ = Client::Create(OptionsFor(backup), LoginFor(backup), &wrong);
+  if (backup_ == nullptr) return Internal(wrong.text);
+  const auto admin = Admin::Create(backup);
+  if (!admin.ok()) return admin.status();
+  std::vector<std::string> others;
+  const Status listed =
+      (*admin)->ListTopics(TopicsMatching(""), backup.timeout, [&](const v1::TopicStatus& topic) {
+        if (!topic.has_log()) return true;
+        if (Matches({FilterKind::kWildcard, command_.filter}, topic.topic())) {
+          topics_.push_back({.name = topic.topic(), .floor = topic.log().floor()});
+        } else {
+          others.push_back(topic.topic());
+        }
+        return true;
+      });
+  if (!listed.ok()) return Unavailable(AdminProblem(listed));
+  if (!topics_.empty()) return {};
+  return NotFound(fmt::format("no topic in the backup matches {}; the backup contains {}",
+                              TerminalText(command_.filter),
+                              others.empty() ? "none" : NamesText(others)));
+}
+
+StatusOr<RestoredTopics::Found> RestoredTopics::Look(const std::string& topic) {
+  FetchOptions options;
+  // Unlike the earliest offset, this also gives the end of a log that has no messages left.
+  options.start = Start::AtOffset(0);
+  options.max_messages = 1;
+  options.patience = Millis(global_.timeout);
+  std::optional<Message> first;
+  const FetchResult result = broker_->Fetch(topic, options, [&first](const Message& message) {
+    first = message;
+    return true;
+  });
+  if (result.error.code == Error::kNoReplay) return Found::kNoReplay;
+  if (!result.ok()) return Unavailable(ConnectProblem(global_, result.error));
+  if (!result.next) return Found::kNothing;
+  const auto ignore = [](const Message&) { return true; };
+  const FetchResult in_epoch = backup_->FetchBefore(topic, {result.next->epoch, 0}, 1, ignore);
+  if (in_epoch.ok()) return Found::kSameLog;
+  if (!first) return Found::kOtherLog;
+  const auto backup_has = [&](uint64_t offset, std::string_view place) {
+    options.start = Start::AtOffset(offset);
+    bool has = false;
+    backup_->Fetch(topic, options, [&](const Message& message) {
+      has = CopyOf(PlaceOf(message), message) == CopyOf(place, *first);
+      return true;
+    });
+    return has;
+  };
+  // The log may have got another epoch since the backup.
+  if (backup_has(first->position().value_or(Position()).offset, PlaceOf(*first))) {
+    return Found::kSameLog;
+  }
+  const std::optional<uint64_t> offset = RestoredOffsetOf(*first);
+  const bool is_restored = offset && (first->Header(kOriginHeader) ||
+                                      backup_has(*offset, *first->Header(kRestoredHeader)));
+  return is_restored ? Found::kRestored : Found::kOtherLog;
+}
+
+bool RestoredTopics::LacksKeys(const std::string& topic) {
+  Error error;
+  if (backup_->Count(topic, &error, Millis(global_.timeout)).value_or(0) == 0) return false;
+  broker_->Count(topic, &error, Millis(global_.timeout));
+  return error.code == Error::kNoKeys;
+}
+
+Status RestoredTopics::Check() {
+  std::vector<std::string> live;
+  std::vector<std::string> used;
+  std::vector<std::string> without_keys;
+  for (Topic& topic : topics_) {
+    const auto found = Look(topic.name);
+    if (!found.ok()) return found.status();
+    topic.found = *found;
+    if (*found == Found::kNoReplay) live.push_back(topic.name);
+    if (*found == Found::kOtherLog) used.push_back(topic.name);
+    if (*found != Found::kSameLog && LacksKeys(topic.name)) without_keys.push_back(topic.name);
+    if (interrupt_.Ending())
+      return Unavailable("interrupted before anything was published; run the command again");
+    progress_.Show([] { return std::string("checking the broker's existing messages"); });
+  }
+  if (!live.empty()) {
+    return FailedPrecondition(
+        fmt::format("nothing was published, because replay is not enabled for {}; enable it in "
+                    "[[topics]] or with belfry topic set, then run the command again",
+                    NamesText(live)));
+  }
+  if (!without_keys.empty()) {
+    return FailedPrecondition(fmt::format(
+        "nothing was published, because the backup has key-value entries, but keys is not set for "
+        "{}; set it in [[topics]] or with belfry topic set, then run the command again",
+        NamesText(without_keys)));
+  }
+  if (used.empty() || command_.append) return {};
+  return FailedPrecondition(
+      fmt::format("nothing was published, because there are newer messages in {}; add --append to "
+                  "restore the backup's messages after them, which keeps newer entries, and newer "
+                  "deletions that retention has not removed",
+                  NamesText(used)));
+}
+
+bool RestoredTopics::Settle(Topic& topic, size_t left) {
+  for (; outcomes_.size() > left; outcomes_.pop_front()) {
+    Publishing& oldest = outcomes_.front();
+    PublishOutcome outcome = oldest.outcome.get();
+    if (oldest.is_conditional) {
+      keys_->OnPublished(oldest.message, outcome, oldest.is_removal);
+      busy_keys_.erase(std::string(oldest.message.key()));
+    }
+    if (outcome.ok()) {
+      ++topic.published;
+    } else if (outcome.error.code == Error::kConditionFailed) {
+      ++topic.superseded;
+    } else if (problem_.empty()) {
+      problem_ = OutcomeProblem(outcome);
+    }
+  }
+  return problem_.empty();
+}
+
+StatusOr<bool> RestoredTopics::ReadBroker(const Topic& topic) {
+  present_.clear();
+  keys_.emplace();
+  FetchOptions options;
+  options.patience = Millis(global_.timeout);
+  std::optional<uint64_t> floor;
+  bool has_restored = false;
+  const auto note_key = [&](const Message& message) {
+    if (!message.key().empty()) keys_->OnBrokerMessage(message);
+    return !interrupt_.Ending();
+  };
+  FetchResult result = broker_->Fetch(topic.name, options, [&](const Message& message) {
+    if (!floor) floor = message.position().value_or(Position()).offset;
+    if (const auto place = message.Header(kRestoredHeader)) {
+      has_restored =
+          has_restored || topic.found == Found::kRestored || message.Header(kOriginHeader);
+      present_.insert(message.Header(kOriginHeader) ? message.uid() : CopyOf(*place, message));
+    }
+    return note_key(message);
+  });
+  read_to_ = result.next.value_or(Position()).offset;
+  options.start = Start::State();
+  if (result.ok()) result = broker_->Fetch(topic.name, options, note_key);
+  if (result.error.code == Error::kNoKeys) {
+    keys_.reset();
+  } else if (!result.ok()) {
+    return Unavailable(ConnectProblem(global_, result.error));
+  }
+  if (keys_ && topic.found == Found::kOtherLog && (!floor || *floor != 0)) {
+    Remark(
+        fmt::format("# retention has removed newer messages of {}; a key that they deleted gets "
+                    "the backup's entry again",
+                    TerminalText(topic.name)));
+  }
+  return floor.value_or(0) != 0 && has_restored;
+}
+
+void RestoredTopics::CatchUp(Topic& topic) {
+  Settle(topic, 0);
+  if (!keys_) return;
+  FetchOptions options;
+  options.start = Start::AtOffset(read_to_);
+  options.patience = Millis(global_.timeout);
+  const FetchResult result = broker_->Fetch(topic.name, options, [this](const Message& message) {
+    if (!message.key().empty()) keys_->OnLaterMessage(message);
+    return true;
+  });
+  if (result.next) read_to_ = result.next->offset;
+  if (!result.ok() && problem_.empty()) problem_ = ConnectProblem(global_, result.error);
+  for (const auto& [key, condition] : keys_->TakeRevived()) {
+    PublishOptions removal;
+    removal.ack = AckLevel::kStored;
+    removal.key = key;
+    removal.headers.emplace_back(kValueIfHeader, condition);
+    const PublishOutcome outcome = broker_->Publish(topic.name, "", removal).get();
+    if (outcome.ok()) {
+      --topic.published;
+      ++topic.superseded;
+    } else if (outcome.error.code != Error::kConditionFailed && problem_.empty()) {
+      problem_ = OutcomeProblem(outcome);
+    }
+  }
+}
+
+void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool is_back) {
+  // Messages without a key are the topic's ordinary traffic.
+  const bool is_conditional = keys_ && !message.key().empty();
+  std::optional<std::string> condition = "";
+  if (is_conditional) {
+    // Its condition is the position of the message before it.
+    const std::string key(message.key());
+    while (busy_keys_.contains(key)) Settle(topic, outcomes_.size() - 1);
+    condition = keys_->ConditionFor(message);
+    if (!condition && !is_back) ++topic.superseded;
+  }
+  if (is_back || !condition || !problem_.empty()) return;
+  const bool has_expired = HasExpired(message);
+  const std::string_view payload = has_expired ? "" : message.payload();
+  const auto publish = [&](const std::string& only_if) {
+    return broker_->Publish(message.topic(), payload,
+                            OptionsOf(message, has_expired, only_if, global_.timeout));
+  };
+  std::future<PublishOutcome> outcome = publish(*condition);
+  if (is_conditional && keys_->MayHaveExpired(message)) {
+    PublishOutcome first = outcome.get();
+    const bool has_no_entry = first.error.code == Error::kConditionFailed && !first.position;
+    std::promise<PublishOutcome> known;
+    known.set_value(std::move(first));
+    outcome = has_no_entry ? publish("absent") : known.get_future();
+  }
+  if (is_conditional) busy_keys_.emplace(message.key());
+  outcomes_.push_back({message, std::move(outcome), payload.empty(), is_conditional});
+}
+
+Status RestoredTopics::Publish(Topic& topic) {
+  const StatusOr<bool> has_removed = ReadBroker(topic);
+  if (!has_removed.ok()) return has_removed.status();
+  // Then all messages before the first that is still there were back.
+  bool removed = *has_removed;
+  bool has_skipped = false;
+  size_t taken = 0;
+  const auto take = [&](const Message& message) {
+    // Members and leases belong to the clients that run now, which write them again by themselves.
+    const std::string_view why = message.Header(kRemovedHeader).value_or("");
+    if (message.Header(kHoldHeader) || why == "left" || why == "gone") return true;
+    const bool is_present =
+        present_.contains(message.uid()) || present_.contains(CopyOf(PlaceOf(message), message));
+    if (is_present) {
+      ++topic.present;
+      removed = false;
+    }
+    has_skipped = has_skipped || removed;
+    PublishMessage(topic, message, is_present || removed);
+    if (keys_ && ++taken % kWindow == 0) CatchUp(topic);
+    progress_.Show([&] {
+      return fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
+    });
+    return Settle(topic, kWindow) && !interrupt_.Ending();
+  };
+  FetchOptions options;
+  options.patience = Millis(global_.timeout);
+  // Values of keys are there when retention has removed their messages from the log.
+  options.start = Start::State();
+  FetchResult result;
+  if (topic.floor != 0) {
+    result = backup_->Fetch(topic.name, options, [&](const Message& message) {
+      return message.position()->offset >= topic.floor || take(message);
+    });
+  }
+  options.start = Start::Earliest().SkipDamaged();
+  if (result.ok() && problem_.empty()) result = backup_->Fetch(topic.name, options, take);
+  progress_.Clear();
+  CatchUp(topic);
+  if (interrupt_.Ending()) return Unavailable("interrupted; run the command again to resume");
+  if (!problem_.empty()) return Unavailable(problem_);
+  if (!result.ok()) {
+    return Unavailable(fmt::format("cannot read the backup: {}; run the command again to resume",
+                                   TerminalText(result.error.text)));
+  }
+  if (!removed || !has_skipped) return {};
+  return FailedPrecondition(fmt::format(
+      "{} was restored from another backup, and retention has removed messages since, so it is "
+      "unknown which of this backup's it has had; delete the topic first",
+      TerminalText(topic.name)));
+}
+
+int RestoredTopics::Report(bool is_complete) const {
+  uint64_t messages = 0;
+  uint64_t topics = 0;
+  std::string text;
+  for (const Topic& topic : topics_) {
+    if (topic.published + topic.present + topic.superseded == 0) continue;
+    messages += topic.published;
+    topics += topic.published == 0 ? 0 : 1;
+    if (global_.json) {
+      text += JsonObject()
+                  .Text("topic", topic.name)
+                  .Number("messages", topic.published)
+                  .Number("present", topic.present)
+                  .Number("superseded", topic.superseded)
+                  .Line();
+    } else {
+      text += fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
+      if (topic.present != 0) text += fmt::format(", {} already present", topic.present);
+      if (topic.superseded != 0) {
+        text +=
+            fmt::format(", {} left out because their keys have newer entries", topic.superseded);
+      }
+    }
+    text += '\n';
+  }
+  if (!global_.json && messages == 0 && is_complete) {
+    text += text.empty() ? "nothing to restore"
+                         : "nothing to restore: all messages are already present";
+  }
+  if (!global_.json && messages != 0) {
+    text += fmt::format("restored {} in {}; the messages have new offsets and timestamps",
+                        Plural(messages, "message"), Plural(topics, "topic"));
+  }
+  return text.empty() || PrintBlock(text) ? 0 : Fail(kCannotWrite);
+}
+
+int RestoredTopics::Run() {
+  // Before a large backup is copied for nothing.
+  if (Status connected = Connect(); !connected.ok()) return Fail(MessageOf(connected));
+  const auto backup = BackupBroker::Start(command_.backup, interrupt_, progress_);
+  if (!backup.ok()) return Fail(MessageOf(backup.status()));
+  if (!backup->damage().empty()) {
+    Remark(fmt::format("# skipped corrupt messages in the backup: {}",
+                       TerminalText(backup->damage())));
+  }
+  Status done = Select(backup->access());
+  if (done.ok()) done = Check();
+  progress_.Clear();
+  if (!done.ok()) return Fail(MessageOf(done));
+  uint64_t kept = 0;
+  for (Topic& topic : topics_) {
+    if (topic.found == Found::kSameLog) {
+      ++kept;
+    } else if (done = Publish(topic); !done.ok()) {
+      break;
+    }
+  }
+  if (kept != 0)
+    Remark(fmt::format("# skipped {} that the broker still has", Plural(kept, "topic")));
+  const int status = Report(done.ok());
+  return done.ok() ? status : Fail(MessageOf(done));
+}
+
+}  // namespace belfry::cli
