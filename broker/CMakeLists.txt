@@ -4,6 +4,8 @@ add_subdirectory(daemon)
 # From the lowest layer to the highest (docs/internals/code-tour.md).
 add_subdirectory(config)
 add_subdirectory(observability)
+add_subdirectory(json)
+add_subdirectory(http_client)
 add_subdirectory(rights)
 add_subdirectory(core)
 add_subdirectory(replicas/raft)

@@ -4,10 +4,6 @@ belfry_library(belfry_auth
           base64url.cc
           credentials.cc
           digests.cc
-          http_answer.cc
-          http_get.cc
-          json_object.cc
-          json_text.cc
           jwks.cc
           jwt.cc
           key_renewal.cc
@@ -19,6 +15,5 @@ belfry_library(belfry_auth
           secret_file.cc
           tls_files.cc
           tls_reloader.cc
-          web_address.cc
-  DEPS belfry_common belfry_config belfry_http belfry_observability belfry_reactor belfry_rights belfry_rpc belfry_topic absl::flat_hash_map
-       absl::flat_hash_set absl::strings nlohmann_json::nlohmann_json OpenSSL::SSL belfry_crypt)
+  DEPS belfry_common belfry_config belfry_http_client belfry_json belfry_observability belfry_reactor belfry_rights
+       belfry_rpc belfry_topic absl::flat_hash_map absl::flat_hash_set absl::strings OpenSSL::SSL belfry_crypt)

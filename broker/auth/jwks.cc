@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "broker/auth/base64url.h"
-#include "broker/auth/json_object.h"
+#include "broker/json/json_object.h"
 #include "broker/observability/escape.h"
 
 namespace belfry::auth {
@@ -23,13 +23,13 @@ std::string Shown(std::string_view text) { return observability::JsonField(text,
 // Empty if the field is missing or malformed; no key accepts that.
 std::string BytesOf(const nlohmann::json& key, std::string_view name) {
   // Some providers write plain base64 with padding, against RFC 7518.
-  const std::string text = absl::StrReplaceAll(TextOf(key, name), {{"+", "-"}, {"/", "_"}});
+  const std::string text = absl::StrReplaceAll(json::TextOf(key, name), {{"+", "-"}, {"/", "_"}});
   return DecodeBase64Url(text.substr(0, text.find_last_not_of('=') + 1)).value_or("");
 }
 
 StatusOr<PublicKey> KeyOf(const nlohmann::json& json) {
-  const std::string type = TextOf(json, "kty");
-  const std::string curve = TextOf(json, "crv");
+  const std::string type = json::TextOf(json, "kty");
+  const std::string curve = json::TextOf(json, "crv");
   if (type == "RSA") return PublicKey::Rsa(BytesOf(json, "n"), BytesOf(json, "e"));
   if (type == "EC" && curve == "P-256") {
     return PublicKey::P256(BytesOf(json, "x"), BytesOf(json, "y"));
@@ -41,17 +41,17 @@ StatusOr<PublicKey> KeyOf(const nlohmann::json& json) {
 
 // The key, if it is there to check signatures.
 StatusOr<PublicKey> UsableKeyOf(const nlohmann::json& json) {
-  if (const std::string use = TextOf(json, "use"); !use.empty() && use != "sig") {
+  if (const std::string use = json::TextOf(json, "use"); !use.empty() && use != "sig") {
     return InvalidArgument(fmt::format("has the unsupported use {}", Shown(use)));
   }
-  if (const nlohmann::json* const field = FieldOf(json, "key_ops")) {
-    const auto uses = TextsOf(*field);
+  if (const nlohmann::json* const field = json::FieldOf(json, "key_ops")) {
+    const auto uses = json::TextsOf(*field);
     if (!uses.has_value() || std::find(uses->begin(), uses->end(), "verify") == uses->end()) {
       return InvalidArgument("has key_ops without \"verify\"");
     }
   }
   StatusOr<PublicKey> key = KeyOf(json);
-  const std::string algorithm = TextOf(json, "alg");
+  const std::string algorithm = json::TextOf(json, "alg");
   if (key.ok() && !algorithm.empty() && ParseSignatureAlgorithm(algorithm) != key->algorithm()) {
     return InvalidArgument(fmt::format("is for the unsupported algorithm {}", Shown(algorithm)));
   }
@@ -68,8 +68,8 @@ StatusOr<Jwks> Jwks::Parse(std::string_view json) {
     set.keys_.push_back({"", *std::move(key)});
     return set;
   }
-  const std::optional<nlohmann::json> object = ParseJsonObject(json);
-  const nlohmann::json* const list = object.has_value() ? FieldOf(*object, "keys") : nullptr;
+  const std::optional<nlohmann::json> object = json::ParseJsonObject(json);
+  const nlohmann::json* const list = object.has_value() ? json::FieldOf(*object, "keys") : nullptr;
   if (list == nullptr || !list->is_array()) {
     return InvalidArgument("is not a JSON Web Key Set, {\"keys\": [...]}, or a public key in PEM");
   }
@@ -78,7 +78,7 @@ StatusOr<Jwks> Jwks::Parse(std::string_view json) {
   size_t refused = 0;
   for (const nlohmann::json& entry : *list) {
     if (!entry.is_object()) continue;
-    std::string id = TextOf(entry, "kid");
+    std::string id = json::TextOf(entry, "kid");
     StatusOr<PublicKey> key = UsableKeyOf(entry);
     if (key.ok()) {
       set.keys_.push_back({std::move(id), *std::move(key)});

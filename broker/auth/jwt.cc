@@ -14,7 +14,7 @@
 #include <ctime>
 
 #include "broker/auth/base64url.h"
-#include "broker/auth/json_object.h"
+#include "broker/json/json_object.h"
 #include "broker/observability/escape.h"
 
 namespace belfry::auth {
@@ -63,29 +63,29 @@ std::string TimeText(int64_t unix_ms) {
 
 // None: the claim is missing, or not a date.
 std::optional<int64_t> DateIn(const nlohmann::json& claims, std::string_view name) {
-  const nlohmann::json* const claim = FieldOf(claims, name);
+  const nlohmann::json* const claim = json::FieldOf(claims, name);
   if (claim == nullptr || !claim->is_number()) return std::nullopt;
   return static_cast<int64_t>(std::clamp(claim->get<double>(), 0.0, kLastSecond) * 1000);
 }
 
 // A string or a whole number. Empty: the claim is neither.
 std::string NameIn(const nlohmann::json& claims, std::string_view name) {
-  const nlohmann::json* const claim = FieldOf(claims, name);
-  return claim != nullptr && claim->is_number_unsigned() ? claim->dump() : TextOf(claims, name);
+  const nlohmann::json* const claim = json::FieldOf(claims, name);
+  return claim != nullptr && claim->is_number_unsigned() ? claim->dump() : json::TextOf(claims, name);
 }
 
 // Anybody can sign up with another's address. Amazon Cognito writes the flag as a string.
 bool IsUnverifiedEmail(const nlohmann::json& claims) {
-  const nlohmann::json* const verified = FieldOf(claims, "email_verified");
+  const nlohmann::json* const verified = json::FieldOf(claims, "email_verified");
   return verified != nullptr && *verified != true && *verified != "true";
 }
 
 // The claim is one string, or a list of them; none: it is neither.
 std::optional<std::vector<std::string>> AudiencesIn(const nlohmann::json& claims) {
-  const nlohmann::json* const claim = FieldOf(claims, "aud");
+  const nlohmann::json* const claim = json::FieldOf(claims, "aud");
   if (claim == nullptr) return std::vector<std::string>{};
   if (const auto* const text = claim->get_ptr<const std::string*>()) return std::vector{*text};
-  return TextsOf(*claim);
+  return json::TextsOf(*claim);
 }
 
 }  // namespace
@@ -114,30 +114,30 @@ StatusOr<Jwt> Jwt::Parse(std::string_view token, const UserClaimOf& user_claim_o
 }
 
 Status Jwt::ReadHeader(std::string_view text) {
-  const std::optional<nlohmann::json> header = ParseJsonObject(text);
+  const std::optional<nlohmann::json> header = json::ParseJsonObject(text);
   if (!header.has_value()) return Refused("the token's header is not a JSON object");
-  const std::string name = TextOf(*header, "alg");
+  const std::string name = json::TextOf(*header, "alg");
   algorithm_ = ParseSignatureAlgorithm(name);
   if (!algorithm_.has_value() && name != kSharedName) {
     return RefusedAlgorithm(name, ", and HS256 on listen.web with issuers.secret_file");
   }
   // It lists extensions that must be understood.
   if (header->contains("crit")) return Refused("the token's header has \"crit\" extensions");
-  key_id_ = TextOf(*header, "kid");
-  type_ = TextOf(*header, "typ");
+  key_id_ = json::TextOf(*header, "kid");
+  type_ = json::TextOf(*header, "typ");
   return {};
 }
 
 Status Jwt::ReadClaims(std::string_view text, const UserClaimOf& user_claim_of) {
-  const std::optional<nlohmann::json> claims = ParseJsonObject(text);
+  const std::optional<nlohmann::json> claims = json::ParseJsonObject(text);
   if (!claims.has_value()) return Refused("the token's claims are not a JSON object");
-  issuer_ = TextOf(*claims, "iss");
+  issuer_ = json::TextOf(*claims, "iss");
   auto audiences = AudiencesIn(*claims);
   if (!audiences.has_value()) return Refused("the token's claim \"aud\" is malformed");
   audiences_ = *std::move(audiences);
   for (const std::string_view claim : {"client_id", "azp"}) {
     if (!audiences_.empty()) break;
-    std::string client = TextOf(*claims, claim);
+    std::string client = json::TextOf(*claims, claim);
     if (client.empty()) continue;
     audiences_.push_back(std::move(client));
     audience_claim_ = claim;
@@ -167,7 +167,7 @@ Status Jwt::ReadClaims(std::string_view text, const UserClaimOf& user_claim_of) 
     if (!begins.has_value()) return Refused("the token's claim \"nbf\" is not a date");
     begins_unix_ms_ = *begins;
   }
-  const nlohmann::json* const rights = FieldOf(*claims, "belfry");
+  const nlohmann::json* const rights = json::FieldOf(*claims, "belfry");
   // Laravel gives such a token to a page that has only public channels.
   const bool grants_nothing = is_shared() && IsAccessToken(type_) && rights == nullptr;
   if (grants_nothing && !claims_.mercure.has_value()) claims_.mercure.emplace();
@@ -177,7 +177,7 @@ Status Jwt::ReadClaims(std::string_view text, const UserClaimOf& user_claim_of) 
   if (!rights->is_object()) return Refused(kForm);
   claims_.rights.emplace();
   for (const auto& [name, value] : rights->items()) {
-    auto patterns = TextsOf(value);
+    auto patterns = json::TextsOf(value);
     if (!patterns.has_value()) return Refused(kForm);
     claims_.rights->emplace_back(name, *std::move(patterns));
   }

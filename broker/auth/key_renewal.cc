@@ -8,7 +8,7 @@
 
 namespace belfry::auth {
 
-KeyRenewal::KeyRenewal(WebAddress address, const Clock& clock, OnAnswer on_answer)
+KeyRenewal::KeyRenewal(http_client::WebAddress address, const Clock& clock, OnAnswer on_answer)
     : address_(std::move(address)),
       clock_(clock),
       on_answer_(std::move(on_answer)),
@@ -53,7 +53,7 @@ void KeyRenewal::Begin() {
   wait_.Cancel();
   begun_ = clock_.Now();
   times_.Begin(begun_);
-  get_.emplace(reactor_, address_, HttpGet::Bounds{}, [this](const auto& text) { Take(text); });
+  get_.emplace(reactor_, address_, http_client::HttpGet::Bounds{}, [this](const auto& text) { Take(text); });
 }
 
 void KeyRenewal::Take(const StatusOr<std::string>& text) {

@@ -14,9 +14,9 @@
 #include <string>
 #include <thread>
 
-#include "broker/auth/http_get.h"
 #include "broker/auth/renewal_times.h"
-#include "broker/auth/web_address.h"
+#include "broker/http_client/http_get.h"
+#include "broker/http_client/web_address.h"
 #include "common/clock.h"
 #include "common/status.h"
 #include "net/reactor/reactor.h"
@@ -29,7 +29,7 @@ class KeyRenewal {
   // The text of the set, or why there is none. False: it cannot be used; try again.
   using OnAnswer = std::function<bool(const StatusOr<std::string>& text, Instant begun)>;
 
-  KeyRenewal(WebAddress address, const Clock& clock, OnAnswer on_answer);
+  KeyRenewal(http_client::WebAddress address, const Clock& clock, OnAnswer on_answer);
   ~KeyRenewal();
   KeyRenewal(const KeyRenewal&) = delete;
   KeyRenewal& operator=(const KeyRenewal&) = delete;
@@ -45,7 +45,7 @@ class KeyRenewal {
   void Begin();
   void Take(const StatusOr<std::string>& text);
 
-  const WebAddress address_;
+  const http_client::WebAddress address_;
   const Clock& clock_;
   const OnAnswer on_answer_;
   // Posted, but not seen by the thread yet: many tokens with unknown keys cost one post.
@@ -54,7 +54,7 @@ class KeyRenewal {
   // From here on of the thread alone.
   RenewalTimes times_;
   Instant begun_;
-  std::optional<HttpGet> get_;
+  std::optional<http_client::HttpGet> get_;
   reactor::Timer wait_;
   std::thread thread_;
 };

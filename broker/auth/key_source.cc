@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "broker/auth/web_address.h"
+#include "broker/http_client/web_address.h"
 #include "broker/observability/escape.h"
 #include "common/quantity.h"
 #include "common/saved_text.h"
@@ -40,8 +40,8 @@ StatusOr<Jwks> ReadKeyFile(const std::string& path) {
   return set;
 }
 
-StatusOr<WebAddress> ParseAddress(const std::string& keys) {
-  StatusOr<WebAddress> address = WebAddress::Parse(keys);
+StatusOr<http_client::WebAddress> ParseAddress(const std::string& keys) {
+  StatusOr<http_client::WebAddress> address = http_client::WebAddress::Parse(keys);
   if (!address.ok()) return BadKeys(keys, MessageOf(address.status()));
   return address;
 }
@@ -49,15 +49,15 @@ StatusOr<WebAddress> ParseAddress(const std::string& keys) {
 }  // namespace
 
 Status KeySource::Check(const std::string& keys) {
-  return IsWebAddress(keys) ? ParseAddress(keys).status() : ReadKeyFile(keys).status();
+  return http_client::IsWebAddress(keys) ? ParseAddress(keys).status() : ReadKeyFile(keys).status();
 }
 
 StatusOr<std::unique_ptr<KeySource>> KeySource::Open(std::string issuer, std::string keys,
                                                      observability::Log& log, const Clock& clock) {
   std::unique_ptr<KeySource> source(new KeySource(std::move(issuer), std::move(keys), log, clock));
   KeySource* const self = source.get();
-  if (IsWebAddress(self->place_)) {
-    StatusOr<WebAddress> address = ParseAddress(self->place_);
+  if (http_client::IsWebAddress(self->place_)) {
+    StatusOr<http_client::WebAddress> address = ParseAddress(self->place_);
     if (!address.ok()) return address.status();
     self->renewal_.emplace(*std::move(address), clock, [self](const auto& text, Instant begun) {
       return self->TakeFetched(text, begun);

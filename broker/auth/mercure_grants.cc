@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "broker/auth/json_object.h"
+#include "broker/json/json_object.h"
 #include "broker/observability/escape.h"
 #include "common/topic/mercure_subscriptions.h"
 #include "common/topic/topic_pattern.h"
@@ -78,24 +78,24 @@ void AddPresence(std::string_view match, bool is_pattern, MercureGrants& grants)
 
 // The audience of a token is the URL of the hub. Empty: it is not one URL.
 std::string HubOrigin(const nlohmann::json& claims) {
-  const std::string url = TextOf(claims, "aud");
+  const std::string url = json::TextOf(claims, "aud");
   const size_t scheme = url.find("://");
   return scheme == std::string::npos ? "" : url.substr(0, url.find('/', scheme + 3));
 }
 
 Status AddDetail(const nlohmann::json& detail, std::string_view origin, MercureGrants& grants) {
-  const nlohmann::json* const named = FieldOf(detail, "actions");
-  const auto actions = named == nullptr ? std::nullopt : TextsOf(*named);
-  const nlohmann::json* const topics = FieldOf(detail, "topics");
+  const nlohmann::json* const named = json::FieldOf(detail, "actions");
+  const auto actions = named == nullptr ? std::nullopt : json::TextsOf(*named);
+  const nlohmann::json* const topics = json::FieldOf(detail, "topics");
   if (!actions || actions->empty() || topics == nullptr || !topics->is_array() || topics->empty()) {
     return BadClaim("authorization_details has an entry without actions or topics");
   }
-  const nlohmann::json* const data = FieldOf(detail, "payload");
+  const nlohmann::json* const data = json::FieldOf(detail, "payload");
   const std::string payload = data == nullptr ? std::string() : data->dump();
   for (const nlohmann::json& topic : *topics) {
-    const std::string match = topic.is_object() ? TextOf(topic, "match") : std::string();
+    const std::string match = topic.is_object() ? json::TextOf(topic, "match") : std::string();
     if (match.empty()) return BadClaim("authorization_details has a topic without match");
-    const std::string type = topic.contains("match_type") ? TextOf(topic, "match_type") : "exact";
+    const std::string type = topic.contains("match_type") ? json::TextOf(topic, "match_type") : "exact";
     if (type != "exact" && type != "urlpattern") {
       return BadClaim(fmt::format("authorization_details has the unsupported match_type {}",
                                   observability::JsonField(type, 64)));
@@ -116,25 +116,25 @@ Status AddDetail(const nlohmann::json& detail, std::string_view origin, MercureG
 
 StatusOr<std::optional<MercureGrants>> ReadMercureGrants(const nlohmann::json& claims) {
   std::optional<MercureGrants> grants;
-  if (const nlohmann::json* const details = FieldOf(claims, "authorization_details")) {
+  if (const nlohmann::json* const details = json::FieldOf(claims, "authorization_details")) {
     if (!details->is_array()) return BadClaim("authorization_details is not a list");
     for (const nlohmann::json& detail : *details) {
-      if (!detail.is_object() || TextOf(detail, "type") != kDetailType) continue;
+      if (!detail.is_object() || json::TextOf(detail, "type") != kDetailType) continue;
       if (!grants) grants.emplace();
       if (Status status = AddDetail(detail, HubOrigin(claims), *grants); !status.ok())
         return status;
     }
     return grants;
   }
-  const nlohmann::json* const old = FieldOf(claims, "mercure");
+  const nlohmann::json* const old = json::FieldOf(claims, "mercure");
   if (old == nullptr) return grants;
   if (!old->is_object()) return BadClaim("mercure is not an object");
   grants.emplace().is_old = true;
   for (const bool subscribes : {false, true}) {
     const std::string_view name = subscribes ? "subscribe" : "publish";
-    const nlohmann::json* const topics = FieldOf(*old, name);
+    const nlohmann::json* const topics = json::FieldOf(*old, name);
     if (topics == nullptr || topics->is_null()) continue;
-    const auto texts = TextsOf(*topics);
+    const auto texts = json::TextsOf(*topics);
     if (!texts) return BadClaim(fmt::format("mercure.{} is not a list of topics", name));
     for (const std::string& text : *texts) {
       Status status = AddSelector({text, &UrlPattern::ParseTemplate}, subscribes, *grants);

@@ -11,16 +11,16 @@
 #include <string>
 #include <string_view>
 
-#include "broker/auth/json_text.h"
 #include "broker/frontend/web/json_messages.h"
 #include "broker/frontend/web/mercure/update.h"
+#include "broker/json/json_text.h"
 #include "net/http/query.h"
 #include "tests/fuzz/stretched_text.h"
 
 namespace belfry::frontend::web {
 namespace {
 
-using auth::JsonText;
+using json::JsonText;
 using test::ByteSource;
 
 constexpr size_t kFuzzedHeadersBytesMax = 100;
@@ -43,7 +43,7 @@ void TryJson(const std::string& text) {
   const StatusOr<JsonText> json = JsonText::Parse(text);
   if (json.status().code() == StatusCode::kOutOfRange) {
     const auto opened = std::ranges::count_if(text, [](char c) { return c == '[' || c == '{'; });
-    EXPECT_GT(static_cast<size_t>(opened), auth::kJsonDepthMax);
+    EXPECT_GT(static_cast<size_t>(opened), json::kJsonDepthMax);
   } else if (json.ok() != nlohmann::json::accept(text)) {
     EXPECT_TRUE(MayDiffer(text)) << text.substr(0, 200);
   }

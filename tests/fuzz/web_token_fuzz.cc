@@ -9,10 +9,10 @@
 #include <string>
 #include <string_view>
 
-#include "broker/auth/http_answer.h"
 #include "broker/auth/jwks.h"
 #include "broker/auth/jwt.h"
-#include "broker/auth/web_address.h"
+#include "broker/http_client/http_answer.h"
+#include "broker/http_client/web_address.h"
 #include "tests/fuzz/stretched_text.h"
 #include "tests/support/token_key.h"
 
@@ -68,7 +68,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   EXPECT_TRUE(!keys.ok() || !keys->keys().empty());
   auth::TryAnswer(bytes, cut);
   auth::TryStretched(test::ByteSource({data, size}));
-  if (const auto address = auth::WebAddress::Parse(bytes); address.ok()) {
+  if (const auto address = http_client::WebAddress::Parse(bytes); address.ok()) {
     EXPECT_TRUE(address->target.starts_with('/') && !address->host.empty()) << bytes;
   }
   return 0;

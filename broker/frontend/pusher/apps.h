@@ -14,9 +14,9 @@
 #include <string_view>
 #include <vector>
 
-#include "broker/auth/web_address.h"
 #include "broker/config/config.h"
 #include "broker/frontend/pusher/address_limits.h"
+#include "broker/http_client/web_address.h"
 #include "broker/rights/login.h"
 #include "common/mutex.h"
 #include "common/status.h"
@@ -44,7 +44,7 @@ struct WebhookTarget {
 
   // Identifies the target on all nodes. The id of pusher.webhook_url survives a change of the URL.
   std::string id;
-  auth::WebAddress address;
+  http_client::WebAddress address;
   // The events to post. Empty means all events.
   std::vector<std::string> events;
   std::string channel_prefix;

@@ -75,7 +75,7 @@ Event Event::Of(const wire::MessageView& message) {
   }
   std::string text = BeginFrame(name, channel, message.payload.size());
   // A client's data goes on as the JSON that it was.
-  if (of_client && auth::JsonText::Parse(message.payload).ok()) {
+  if (of_client && json::JsonText::Parse(message.payload).ok()) {
     text += message.payload;
   } else {
     AppendJsonString(message.payload, text);

@@ -15,22 +15,22 @@ std::string Quote(std::string_view text) {
   return quoted;
 }
 
-Fields::Fields(std::optional<auth::JsonText> object) : is_object_(object && object->is_object()) {
+Fields::Fields(std::optional<json::JsonText> object) : is_object_(object && object->is_object()) {
   // More than any object of the protocol has.
   constexpr size_t kMembersMax = 64;
   if (!is_object_) return;
-  object->ForEachMember([this](auth::JsonText name, auth::JsonText value) {
+  object->ForEachMember([this](json::JsonText name, json::JsonText value) {
     members_.emplace_back(name.bytes().substr(1, name.bytes().size() - 2), value);
     return members_.size() < kMembersMax;
   });
 }
 
 Fields Fields::Parse(std::string_view text) {
-  const StatusOr<auth::JsonText> json = auth::JsonText::Parse(text);
+  const StatusOr<json::JsonText> json = json::JsonText::Parse(text);
   return Fields(json.ok() ? std::optional(*json) : std::nullopt);
 }
 
-std::optional<auth::JsonText> Fields::Find(std::string_view name) const {
+std::optional<json::JsonText> Fields::Find(std::string_view name) const {
   for (const auto& [each, value] : members_) {
     if (each == name && !value.is_null()) return value;
   }
@@ -38,7 +38,7 @@ std::optional<auth::JsonText> Fields::Find(std::string_view name) const {
 }
 
 std::string Fields::Text(std::string_view name) const {
-  const std::optional<auth::JsonText> value = Find(name);
+  const std::optional<json::JsonText> value = Find(name);
   return value ? value->Text().value_or("") : "";
 }
 

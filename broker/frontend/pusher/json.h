@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/auth/json_text.h"
+#include "broker/json/json_text.h"
 
 namespace belfry::frontend::pusher {
 
@@ -23,17 +23,17 @@ std::string Quote(std::string_view text);
 class Fields {
  public:
   // A value that is not an object has no members.
-  explicit Fields(std::optional<auth::JsonText> object);
+  explicit Fields(std::optional<json::JsonText> object);
   static Fields Parse(std::string_view text);
 
   bool is_object() const { return is_object_; }
   // Returns nullopt if the member is absent or null.
-  std::optional<auth::JsonText> Find(std::string_view name) const;
+  std::optional<json::JsonText> Find(std::string_view name) const;
   // Returns a string's text, or any other value's JSON. Empty if the member is absent or null.
   std::string Text(std::string_view name) const;
 
  private:
-  std::vector<std::pair<std::string_view, auth::JsonText>> members_;
+  std::vector<std::pair<std::string_view, json::JsonText>> members_;
   bool is_object_ = false;
 };
 

@@ -16,11 +16,11 @@ namespace {
 // A member that has joined by another listener may have any data.
 std::string UserInfoOf(std::string_view payload) {
   if (!IsUtf8(payload)) return "null";
-  const StatusOr<auth::JsonText> json = auth::JsonText::Parse(payload);
+  const StatusOr<json::JsonText> json = json::JsonText::Parse(payload);
   if (!json.ok()) return Quote(payload);
   const Fields fields(*json);
   if (!fields.Find("user_id")) return std::string(json->bytes());
-  const std::optional<auth::JsonText> info = fields.Find("user_info");
+  const std::optional<json::JsonText> info = fields.Find("user_info");
   return std::string(info ? info->bytes() : "null");
 }
 

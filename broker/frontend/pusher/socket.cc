@@ -236,7 +236,7 @@ void Socket::OnSignIn(const Fields& request) {
   if (user.Find("watchlist")) {
     SendError(static_cast<uint16_t>(Code::kWatchlistRefused), "watchlists are not supported");
   }
-  const std::optional<auth::JsonText> info = user.Find("user_info");
+  const std::optional<json::JsonText> info = user.Find("user_info");
   const bool is_first = !user_;
   user_ = {user_id, fmt::format(R"({{"user_id":{},"user_info":{}}})", Quote(user_id),
                                 info ? info->bytes() : "null")};
@@ -265,17 +265,17 @@ void Socket::OnResume(const Fields& request) {
   constexpr size_t kEarlierIdsMax = 8;
   auto& resumes = resumes_.emplace();
   earlier_ids_.clear();
-  if (const std::optional<auth::JsonText> ids = request.Find("socket_ids")) {
-    ids->ForEachElement([this](auth::JsonText id) {
+  if (const std::optional<json::JsonText> ids = request.Find("socket_ids")) {
+    ids->ForEachElement([this](json::JsonText id) {
       std::string text = id.Text().value_or("");
       if (!text.empty() && text.size() <= kSocketIdBytesMax)
         earlier_ids_.push_back(std::move(text));
       return earlier_ids_.size() < kEarlierIdsMax;
     });
   }
-  const std::optional<auth::JsonText> channels = request.Find("channels");
+  const std::optional<json::JsonText> channels = request.Find("channels");
   if (!channels) return;
-  channels->ForEachMember([&](auth::JsonText name, auth::JsonText value) {
+  channels->ForEachMember([&](json::JsonText name, json::JsonText value) {
     const Fields resume(value);
     const std::optional<uint64_t> count = config::ParseInteger(resume.Text("count"));
     resumes[name.Text().value_or("")] = {count ? resume.Text("position") : "", count.value_or(0)};
@@ -307,7 +307,7 @@ void Socket::OnClientEvent(const std::string& name, const Fields& request) {
   headers.Add(kEventHeader, name);
   headers.Add(kExceptHeader, id_);
   if (!channel->second->user_id().empty()) headers.Add(kUserHeader, channel->second->user_id());
-  const std::optional<auth::JsonText> data = request.Find("data");
+  const std::optional<json::JsonText> data = request.Find("data");
   api::Batch batch(caller());
   batch.Add({.topic = TopicOf(app_->id, Area::kClient, channel->first),
              .payload = data ? data->bytes() : "{}",

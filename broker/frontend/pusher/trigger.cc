@@ -15,11 +15,11 @@ constexpr size_t kTriggerChannelsMax = 100;
 constexpr size_t kBatchEventsMax = 1000;
 
 Status ReadChannels(const Fields& event, bool is_batch, std::vector<std::string>& channels) {
-  const std::optional<auth::JsonText> list = is_batch ? std::nullopt : event.Find("channels");
+  const std::optional<json::JsonText> list = is_batch ? std::nullopt : event.Find("channels");
   if (!list) {
     channels.push_back(event.Text("channel"));
   } else {
-    list->ForEachElement([&](auth::JsonText element) {
+    list->ForEachElement([&](json::JsonText element) {
       channels.push_back(element.Text().value_or(""));
       return channels.size() <= kTriggerChannelsMax;
     });
@@ -43,7 +43,7 @@ StatusOr<Trigger> ReadTrigger(const Fields& event, bool is_batch) {
   if (IsReservedName(trigger.name)) {
     return InvalidArgument("event names that start with pusher: or pusher_internal: are reserved");
   }
-  const std::optional<auth::JsonText> data = event.Find("data");
+  const std::optional<json::JsonText> data = event.Find("data");
   std::optional<std::string> text = data ? data->Text() : std::nullopt;
   if (!text || !IsUtf8(*text)) return InvalidArgument("an event needs data, as a string of UTF-8");
   trigger.data = *std::move(text);
@@ -74,11 +74,11 @@ StatusOr<std::vector<Trigger>> ReadTriggers(std::string_view body, bool is_batch
     if (status.ok()) triggers.push_back(*std::move(trigger));
     return status.ok();
   };
-  const std::optional<auth::JsonText> batch = fields.Find("batch");
+  const std::optional<json::JsonText> batch = fields.Find("batch");
   if (!is_batch) {
     read(fields);
   } else if (batch && batch->is_array()) {
-    batch->ForEachElement([&](auth::JsonText event) { return read(Fields(event)); });
+    batch->ForEachElement([&](json::JsonText event) { return read(Fields(event)); });
   } else {
     return InvalidArgument("batch must be a list of events");
   }

@@ -22,7 +22,7 @@ constexpr Duration kPauseMax = std::chrono::seconds(30);
 constexpr Duration kEventAgeMax = std::chrono::minutes(5);
 
 // No event can be the cause.
-bool IsOutage(const auth::HttpGet& request) {
+bool IsOutage(const http_client::HttpGet& request) {
   const int status = request.status();
   return !request.connected() || status == 429 || status == 503;
 }
@@ -233,7 +233,7 @@ void WebhookQueue::Send(std::deque<WebhookEvent>& events, size_t count, Poster& 
     body.append(i == 0 ? "" : ",").append(events[i].json);
   }
   body += "]}";
-  const auth::HttpGet::Post post = {
+  const http_client::HttpGet::Post post = {
       fmt::format(
           "Content-Type: application/json\r\nX-Pusher-Key: {}\r\nX-Pusher-Signature: {}\r\n",
           app_->key, auth::HmacSha256Hex(app_->secrets.front(), body)),
@@ -252,8 +252,8 @@ void WebhookQueue::Send(std::deque<WebhookEvent>& events, size_t count, Poster& 
     }
     (this->*then)(status);
   };
-  poster.request = std::make_unique<auth::HttpGet>(reactor_, target_->address,
-                                                   auth::HttpGet::Bounds(), on_outcome, post);
+  poster.request = std::make_unique<http_client::HttpGet>(reactor_, target_->address,
+                                                   http_client::HttpGet::Bounds(), on_outcome, post);
 }
 
 bool WebhookQueue::IsOld(const WebhookEvent& event) const {

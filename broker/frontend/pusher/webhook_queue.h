@@ -25,8 +25,8 @@
 #include <string_view>
 
 #include "broker/api/context.h"
-#include "broker/auth/http_get.h"
 #include "broker/frontend/pusher/apps.h"
+#include "broker/http_client/http_get.h"
 
 namespace belfry::frontend::pusher {
 
@@ -84,7 +84,7 @@ class WebhookQueue {
  private:
   // One request at a time, and the pause after it.
   struct Poster {
-    std::unique_ptr<auth::HttpGet> request;
+    std::unique_ptr<http_client::HttpGet> request;
     reactor::Timer next;
     Duration pause{0};
 

@@ -9,13 +9,13 @@
 #include <string>
 #include <utility>
 
-#include "broker/auth/json_text.h"
 #include "broker/frontend/web/message_fields.h"
+#include "broker/json/json_text.h"
 
 namespace belfry::frontend::web {
 namespace {
 
-using auth::JsonText;
+using json::JsonText;
 
 Status BrokenString() {
   return InvalidArgument("a JSON string has half of a surrogate pair, which UTF-8 cannot hold");

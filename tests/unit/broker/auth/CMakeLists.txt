@@ -2,8 +2,6 @@
 belfry_test(auth_test
   SOURCES authenticator_test.cc
           credentials_test.cc
-          http_answer_test.cc
-          http_get_test.cc
           jwks_test.cc
           jwt_test.cc
           mercure_grants_test.cc
@@ -11,7 +9,6 @@ belfry_test(auth_test
           public_key_test.cc
           renewal_times_test.cc
           secret_file_test.cc
-          web_address_test.cc
   THREADS key_source_test.cc tls_reloader_test.cc
   DEPS belfry_auth belfry_stream belfry_test_support
   LABELS unit)

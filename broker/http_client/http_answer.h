@@ -13,9 +13,9 @@
 
 #include "common/status.h"
 
-namespace belfry::auth {
+namespace belfry::http_client {
 
 // The body; none: more has to come. `ended`: nothing more will.
 StatusOr<std::optional<std::string>> ReadHttpAnswer(std::string_view received, bool ended);
 
-}  // namespace belfry::auth
+}  // namespace belfry::http_client

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/auth/http_get.h"
+#include "broker/http_client/http_get.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/auth/http_answer.h"
+#include "broker/http_client/http_answer.h"
 #include "common/quantity.h"
 #include "common/version.h"
 #include "net/http/http1_parser.h"
@@ -15,7 +15,7 @@
 #include "net/rpc/tls_context.h"
 #include "net/rpc/tls_transport.h"
 
-namespace belfry::auth {
+namespace belfry::http_client {
 namespace {
 
 constexpr size_t kReadBytes = size_t{16} << 10;
@@ -160,4 +160,4 @@ void HttpGet::Finish(const StatusOr<std::string>& outcome) {
   on_outcome(outcome);
 }
 
-}  // namespace belfry::auth
+}  // namespace belfry::http_client

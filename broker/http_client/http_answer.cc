@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/auth/http_answer.h"
+#include "broker/http_client/http_answer.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 #include "broker/observability/escape.h"
 #include "net/http/http1_parser.h"
 
-namespace belfry::auth {
+namespace belfry::http_client {
 namespace {
 
 Status NotOk(const http::ReceivedResponse& received) {
@@ -39,4 +39,4 @@ StatusOr<std::optional<std::string>> ReadHttpAnswer(std::string_view received, b
   return std::nullopt;
 }
 
-}  // namespace belfry::auth
+}  // namespace belfry::http_client

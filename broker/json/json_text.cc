@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/auth/json_text.h"
+#include "broker/json/json_text.h"
 
 #include <fmt/format.h>
 
@@ -10,7 +10,7 @@
 
 #include "common/topic/topic.h"
 
-namespace belfry::auth {
+namespace belfry::json {
 namespace {
 
 // The grammar of RFC 8259. Each Skip returns false if the text does not continue that way.
@@ -152,4 +152,4 @@ void JsonText::ForEachMember(absl::FunctionRef<bool(JsonText, JsonText)> visit) 
   } while (scanner.SkipMark(','));
 }
 
-}  // namespace belfry::auth
+}  // namespace belfry::json

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/auth/json_object.h"
+#include "broker/json/json_object.h"
 
 #include <utility>
 
-#include "broker/auth/json_text.h"
+#include "broker/json/json_text.h"
 
-namespace belfry::auth {
+namespace belfry::json {
 
 std::optional<nlohmann::json> ParseJsonObject(std::string_view text) {
   if (!JsonText::Parse(text).ok()) return std::nullopt;
@@ -37,4 +37,4 @@ std::optional<std::vector<std::string>> TextsOf(const nlohmann::json& value) {
   return texts;
 }
 
-}  // namespace belfry::auth
+}  // namespace belfry::json

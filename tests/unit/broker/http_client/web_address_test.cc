@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/auth/web_address.h"
+#include "broker/http_client/web_address.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace belfry::auth {
+namespace belfry::http_client {
 namespace {
 
 using testing::HasSubstr;
@@ -68,4 +68,4 @@ TEST(WebAddress, IsToldFromAPath) {
 }
 
 }  // namespace
-}  // namespace belfry::auth
+}  // namespace belfry::http_client

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/auth/web_address.h"
+#include "broker/http_client/web_address.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include "common/url.h"
 #include "net/reactor/host_port.h"
 
-namespace belfry::auth {
+namespace belfry::http_client {
 namespace {
 
 // What could end the line of a request, or begin another one.
@@ -53,4 +53,4 @@ StatusOr<WebAddress> WebAddress::Parse(std::string_view text, Plain plain) {
       "uses http://, so an attacker could replace the keys in transit; use https://");
 }
 
-}  // namespace belfry::auth
+}  // namespace belfry::http_client

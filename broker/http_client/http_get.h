@@ -22,7 +22,7 @@
 #include <string>
 #include <string_view>
 
-#include "broker/auth/web_address.h"
+#include "broker/http_client/web_address.h"
 #include "common/clock.h"
 #include "common/status.h"
 #include "net/reactor/dialer.h"
@@ -33,7 +33,7 @@
 #include "net/rpc/byte_chain.h"
 #include "net/rpc/transport.h"
 
-namespace belfry::auth {
+namespace belfry::http_client {
 
 class HttpGet final : private reactor::Watch::Waiter {
  public:
@@ -90,4 +90,4 @@ class HttpGet final : private reactor::Watch::Waiter {
   std::string received_;
 };
 
-}  // namespace belfry::auth
+}  // namespace belfry::http_client

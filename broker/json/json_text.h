@@ -16,7 +16,7 @@
 
 #include "common/status.h"
 
-namespace belfry::auth {
+namespace belfry::json {
 
 // Arrays and objects inside each other. PHP's json_encode has the same limit.
 inline constexpr size_t kJsonDepthMax = 512;
@@ -47,4 +47,4 @@ class JsonText {
   std::string_view bytes_;
 };
 
-}  // namespace belfry::auth
+}  // namespace belfry::json

@@ -11,7 +11,7 @@
 
 #include "common/status.h"
 
-namespace belfry::auth {
+namespace belfry::http_client {
 
 struct WebAddress {
   bool tls = true;
@@ -30,4 +30,4 @@ struct WebAddress {
 // Whether it is to be one, and not the path of a file.
 bool IsWebAddress(std::string_view text);
 
-}  // namespace belfry::auth
+}  // namespace belfry::http_client

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/auth/http_get.h"
+#include "broker/http_client/http_get.h"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -14,7 +14,7 @@
 #include "tests/support/test_certificates.h"
 #include "tests/unit/broker/auth/key_server.h"
 
-namespace belfry::auth {
+namespace belfry::http_client {
 namespace {
 
 using testing::HasSubstr;
@@ -127,4 +127,4 @@ TEST_F(HttpGetOverTls, WantsTheServersOwnName) {
 }
 
 }  // namespace
-}  // namespace belfry::auth
+}  // namespace belfry::http_client

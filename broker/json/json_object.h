@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-namespace belfry::auth {
+namespace belfry::json {
 
 // None: the text is not a JSON object, or is nested deeper than kJsonDepthMax.
 std::optional<nlohmann::json> ParseJsonObject(std::string_view text);
@@ -23,4 +23,4 @@ std::string TextOf(const nlohmann::json& object, std::string_view name);
 // None: the value is not a list of strings.
 std::optional<std::vector<std::string>> TextsOf(const nlohmann::json& value);
 
-}  // namespace belfry::auth
+}  // namespace belfry::json

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "broker/auth/http_answer.h"
+#include "broker/http_client/http_answer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace belfry::auth {
+namespace belfry::http_client {
 namespace {
 
 using testing::HasSubstr;
@@ -63,4 +63,4 @@ TEST(HttpAnswer, SaysWhatTheServerAnswersInstead) {
 }
 
 }  // namespace
-}  // namespace belfry::auth
+}  // namespace belfry::http_client
