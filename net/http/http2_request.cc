@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "net/http/http2_client.h"
+#include "net/http/http2_server_connection.h"
 
 namespace belfry::http {
 
-Http2Request::Http2Request(rpc::Http2Session& session, int32_t id, Http2Client& client)
+Http2Request::Http2Request(rpc::Http2Session& session, int32_t id, Http2ServerConnection& client)
     : Http2Stream(session, id),
       client_(client),
       builder_(client.context().body_bytes_max),

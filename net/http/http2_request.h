@@ -17,11 +17,11 @@
 
 namespace belfry::http {
 
-class Http2Client;
+class Http2ServerConnection;
 
 class Http2Request final : public rpc::Http2Stream, private Responder {
  public:
-  Http2Request(rpc::Http2Session& session, int32_t id, Http2Client& client);
+  Http2Request(rpc::Http2Session& session, int32_t id, Http2ServerConnection& client);
   ~Http2Request() override;
 
   // Starts the handler if the request is complete and the connection is not throttled.
@@ -61,7 +61,7 @@ class Http2Request final : public rpc::Http2Stream, private Responder {
   void EndStream() override;
   bool writable() const override;
 
-  Http2Client& client_;
+  Http2ServerConnection& client_;
   RequestBuilder builder_;
   const Instant begun_at_;
   State state_ = State::kReceiving;

@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
-#include "net/http/http1_client.h"
-#include "net/http/http2_client.h"
+#include "net/http/http1_server_connection.h"
+#include "net/http/http2_server_connection.h"
 
 namespace belfry::http {
 namespace {
@@ -25,9 +25,9 @@ void VersionDetector::OnInput(std::string_view bytes) {
   if (bytes_.size() < kPreface.size() && kPreface.starts_with(bytes_)) return;
   std::unique_ptr<stream::Talk> client;
   if (bytes_.starts_with(kPreface)) {
-    client = std::make_unique<Http2Client>(context_, connection_);
+    client = std::make_unique<Http2ServerConnection>(context_, connection_);
   } else {
-    client = std::make_unique<Http1Client>(context_, connection_);
+    client = std::make_unique<Http1ServerConnection>(context_, connection_);
   }
   connection_.GoOnWith(std::move(client), std::move(bytes_));
 }

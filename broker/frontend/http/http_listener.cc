@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "net/http/http1_client.h"
+#include "net/http/http1_server_connection.h"
 
 namespace belfry::frontend::http {
 namespace {
@@ -98,7 +98,7 @@ HttpListener::~HttpListener() { server_.Stop(); }
 std::unique_ptr<stream::Talk> HttpListener::Open(stream::Connection& connection,
                                                  size_t /*reactor*/) {
   const auto open = [&](const auto&...) { return std::make_unique<Exchanges>(*this, connection); };
-  return std::make_unique<belfry::http::Http1Client>(
+  return std::make_unique<belfry::http::Http1ServerConnection>(
       belfry::http::Http1Context{options_.body_bytes_max, open, options_.patience,
                                  /*one_request=*/true},
       connection);

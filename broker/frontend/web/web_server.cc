@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "broker/frontend/web/request_handler.h"
-#include "net/http/http2_client.h"
+#include "net/http/http2_server_connection.h"
 #include "net/http/request_builder.h"
 #include "net/http/version_detector.h"
 
@@ -45,7 +45,7 @@ WebServer::WebServer(stream::Server::Options options, const WebContext& context)
 std::unique_ptr<stream::Talk> WebServer::Open(stream::Connection& connection, size_t reactor) {
   const auto& context = connection_contexts_[reactor];
   if (connection.protocol() == "h2")
-    return std::make_unique<belfry::http::Http2Client>(context, connection);
+    return std::make_unique<belfry::http::Http2ServerConnection>(context, connection);
   return std::make_unique<belfry::http::VersionDetector>(context, connection);
 }
 

@@ -15,9 +15,9 @@
 
 namespace belfry::http {
 
-class Http2Client final : public stream::Talk, private rpc::Http2Session::Owner, private Throttle {
+class Http2ServerConnection final : public stream::Talk, private rpc::Http2Session::Owner, private Throttle {
  public:
-  Http2Client(const ConnectionContext& context, stream::Connection& connection);
+  Http2ServerConnection(const ConnectionContext& context, stream::Connection& connection);
 
   void OnInput(std::string_view bytes) override;
   void Continue() override {}

@@ -16,9 +16,9 @@
 
 namespace belfry::http {
 
-class Http1Client final : public stream::Talk, private Throttle, private Responder {
+class Http1ServerConnection final : public stream::Talk, private Throttle, private Responder {
  public:
-  Http1Client(const Http1Context& context, stream::Connection& connection);
+  Http1ServerConnection(const Http1Context& context, stream::Connection& connection);
 
   void OnInput(std::string_view bytes) override;
   void Continue() override;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "net/http/http1_client.h"
+#include "net/http/http1_server_connection.h"
 
 #include <utility>
 
 namespace belfry::http {
 
-Http1Client::Http1Client(const Http1Context& context, stream::Connection& connection)
+Http1ServerConnection::Http1ServerConnection(const Http1Context& context, stream::Connection& connection)
     : connection_(connection),
       request_time_(context.request_time),
       one_request_(context.one_request),
@@ -16,12 +16,12 @@ Http1Client::Http1Client(const Http1Context& context, stream::Connection& connec
 
 // ---- requests
 
-void Http1Client::OnInput(std::string_view bytes) {
+void Http1ServerConnection::OnInput(std::string_view bytes) {
   if (input_.empty()) Take(bytes);
   input_ += bytes;
 }
 
-void Http1Client::Continue() {
+void Http1ServerConnection::Continue() {
   if (!behind()) return;
   const std::string input = std::exchange(input_, {});
   std::string_view bytes = input;
@@ -29,7 +29,7 @@ void Http1Client::Continue() {
   input_ = bytes;
 }
 
-void Http1Client::Take(std::string_view& bytes) {
+void Http1ServerConnection::Take(std::string_view& bytes) {
   while (!bytes.empty() && !busy() && keep_alive_) {
     if (!reader_.in_request()) connection_.LeaveBy(connection_.reactor().now() + request_time_);
     bytes.remove_prefix(reader_.Read(bytes));
@@ -48,13 +48,13 @@ void Http1Client::Take(std::string_view& bytes) {
   }
 }
 
-void Http1Client::SendRefusal() {
+void Http1ServerConnection::SendRefusal() {
   keep_alive_ = false;
   Write(reader_.builder().Refusal(*handlers_), false, false, connection_.output());
   connection_.Send();
 }
 
-void Http1Client::Begin() {
+void Http1ServerConnection::Begin() {
   takes_chunks_ = reader_.takes_chunks();
   keep_alive_ = reader_.keep_alive() && !one_request_;
   Request request = reader_.Take();
@@ -71,44 +71,44 @@ void Http1Client::Begin() {
   }
 }
 
-void Http1Client::SetReading(bool reading) {
+void Http1ServerConnection::SetReading(bool reading) {
   reading_ = reading;
   if (reading) connection_.ReadOn();
 }
 
 // ---- answers
 
-void Http1Client::Answer(const Response& response) {
+void Http1ServerConnection::Answer(const Response& response) {
   Write(response, keep_alive_, is_head_, connection_.output());
   Finish();
 }
 
-void Http1Client::BeginStream(const Response& response) {
+void Http1ServerConnection::BeginStream(const Response& response) {
   if (!takes_chunks_) keep_alive_ = false;
   http::BeginStream(response, keep_alive_, takes_chunks_, connection_.output());
   is_streaming_ = true;
   is_head_ ? Finish() : connection_.Send();
 }
 
-void Http1Client::Stream(std::string_view part) {
+void Http1ServerConnection::Stream(std::string_view part) {
   if (is_head_) return;
   WriteChunk(part, takes_chunks_, connection_.output());
   connection_.Send();
 }
 
-void Http1Client::StreamShared(const Ref<const rpc::SharedBytes>& part) {
+void Http1ServerConnection::StreamShared(const Ref<const rpc::SharedBytes>& part) {
   if (is_head_) return;
   WriteChunk(part, takes_chunks_, connection_.output());
   connection_.Send();
 }
 
-void Http1Client::EndStream() {
+void Http1ServerConnection::EndStream() {
   if (is_head_) return;
   http::EndStream(takes_chunks_, connection_.output());
   Finish();
 }
 
-bool Http1Client::Upgrade(const Response& response, const Opener& open) {
+bool Http1ServerConnection::Upgrade(const Response& response, const Opener& open) {
   if (!takes_chunks_) return false;
   Write(response, /*keep_alive=*/true, /*head=*/true, connection_.output());
   connection_.Send();
@@ -117,7 +117,7 @@ bool Http1Client::Upgrade(const Response& response, const Opener& open) {
   return true;
 }
 
-void Http1Client::Finish() {
+void Http1ServerConnection::Finish() {
   is_streaming_ = false;
   connection_.Send();
   if (keep_alive_) connection_.LeaveBy(connection_.reactor().now() + kIdleTime);
@@ -132,26 +132,26 @@ void Http1Client::Finish() {
   })();
 }
 
-bool Http1Client::writable() const {
+bool Http1ServerConnection::writable() const {
   const bool is_full = connection_.output().size() >= rpc::kHighWaterBytes;
   was_full_ = was_full_ || is_full;
   return !is_full;
 }
 
-bool Http1Client::OnRoom() {
+bool Http1ServerConnection::OnRoom() {
   if (state_ != State::kPending || !was_full_ || !writable()) return false;
   was_full_ = false;
   handler_->OnRoom();
   return true;
 }
 
-void Http1Client::OnGone() {
+void Http1ServerConnection::OnGone() {
   if (!is_streaming_) return;
   keep_alive_ = false;
   Finish();
 }
 
-bool Http1Client::Evict() {
+bool Http1ServerConnection::Evict() {
   if (handler_ != nullptr) {
     handler_->OnEvicted();
   } else if (reader_.in_request() && !reader_.refused()) {
@@ -162,14 +162,14 @@ bool Http1Client::Evict() {
   return false;
 }
 
-void Http1Client::GoAway() {
+void Http1ServerConnection::GoAway() {
   // What is being answered still is.
   keep_alive_ = false;
   if (handler_ != nullptr) return handler_->GoAway();
   connection_.Send();
 }
 
-void Http1Client::EndInput() {
+void Http1ServerConnection::EndInput() {
   input_ended_ = true;
   if (handler_ != nullptr) handler_->OnInputEnd();
   connection_.Send();

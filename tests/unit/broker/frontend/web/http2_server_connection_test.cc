@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "net/http/http2_client.h"
+#include "net/http/http2_server_connection.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "net/http/http2_client.h"
+#include "net/http/http2_server_connection.h"
 
 #include <chrono>
 #include <utility>
@@ -15,7 +15,7 @@ constexpr Duration kLastWordsTime = std::chrono::seconds(1);
 
 }  // namespace
 
-Http2Client::Http2Client(const ConnectionContext& context, stream::Connection& connection)
+Http2ServerConnection::Http2ServerConnection(const ConnectionContext& context, stream::Connection& connection)
     : context_(context),
       connection_(connection),
       handlers_(context.open(connection, static_cast<Throttle&>(*this))),
@@ -27,7 +27,7 @@ Http2Client::Http2Client(const ConnectionContext& context, stream::Connection& c
 
 // ---- in
 
-void Http2Client::OnInput(std::string_view bytes) {
+void Http2ServerConnection::OnInput(std::string_view bytes) {
   if (broken_) return;
   broken_ = !session_.Receive(bytes);
   connection_.Send();  // OnTurnEnd keeps the time
@@ -35,25 +35,25 @@ void Http2Client::OnInput(std::string_view bytes) {
   if (leaving_ == Leaving::kNotified && session_.drain_notice_answered()) TakeNoMore();
 }
 
-std::unique_ptr<rpc::Http2Stream> Http2Client::Accept(int32_t stream_id) {
+std::unique_ptr<rpc::Http2Stream> Http2ServerConnection::Accept(int32_t stream_id) {
   return std::make_unique<Http2Request>(session_, stream_id, *this);
 }
 
-void Http2Client::SetReading(bool reading) {
+void Http2ServerConnection::SetReading(bool reading) {
   begins_requests_ = reading;
   for (const auto& stream : session_.streams()) {
     static_cast<Http2Request&>(*stream).BeginIfWaiting();
   }
 }
 
-void Http2Client::EndInput() {
+void Http2ServerConnection::EndInput() {
   input_ended_ = true;
   connection_.Send();
 }
 
 // ---- out
 
-void Http2Client::OnTurnEnd() {
+void Http2ServerConnection::OnTurnEnd() {
   // What a stream adds now, the application sees in the next turn.
   if (session_.Deliver()) connection_.reactor().RequestTurn();
   session_.Fill(connection_.output(), rpc::kHighWaterBytes);
@@ -66,7 +66,7 @@ void Http2Client::OnTurnEnd() {
   ArmTick();
 }
 
-bool Http2Client::OnRoom() {
+bool Http2ServerConnection::OnRoom() {
   if (output_full_) connection_.Send();
   return false;
 }
@@ -74,13 +74,13 @@ bool Http2Client::OnRoom() {
 // ---- time, and the end
 
 // A stream of events needs no timer here.
-void Http2Client::ArmTick() {
+void Http2ServerConnection::ArmTick() {
   const bool waits = idle_since_ || leaving_ == Leaving::kNotified ||
                      session_.partial_messages() > 0 || session_.finishing_calls() > 0;
   if (waits && !tick_.active()) tick_.StartOnce(kTickEvery);
 }
 
-void Http2Client::OnTick() {
+void Http2ServerConnection::OnTick() {
   const Instant now = connection_.reactor().now();
   session_.EndStalledMessages(now - kRequestTime);
   session_.EndStalledFinishes(now - session_.environment().limits.finish_stall_timeout);
@@ -89,14 +89,14 @@ void Http2Client::OnTick() {
   ArmTick();
 }
 
-void Http2Client::GoAway() {
+void Http2ServerConnection::GoAway() {
   if (leaving_ != Leaving::kNo) return;
   leaving_ = Leaving::kNotified;
   session_.SendDrainNotice();
   for (const auto& stream : session_.streams()) static_cast<Http2Request&>(*stream).GoAway();
 }
 
-void Http2Client::TakeNoMore() {
+void Http2ServerConnection::TakeNoMore() {
   leaving_ = Leaving::kLast;
   session_.SendDrainGoaway();
   for (const auto& stream : session_.streams()) static_cast<Http2Request&>(*stream).GoAway();
