@@ -83,7 +83,7 @@ LIBRARIES = {
     "RocksDB": (r"rocksdb/", ["broker/store", "broker/replicas/disk"]),
     "xxHash": (r"xxhash\.h$", ["broker/store", "broker/replicas/disk"]),
     "prometheus-cpp": (r"prometheus/", ["broker/observability"]),
-    "nlohmann-json": (r"nlohmann/", ["broker/json", "broker/frontend/web"]),
+    "nlohmann-json": (r"nlohmann/", ["broker/json", "broker/auth", "broker/frontend/web"]),
     "http-parser": (r"http_parser\.h$", ["net/http"]),
     "zlib": (r"zlib\.h$", ["net/rpc"]),
     "zstd": (r"zstd\.h$", ["broker/cluster/wire"]),

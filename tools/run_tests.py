@@ -16,10 +16,12 @@ import subprocess
 import sys
 from collections.abc import Callable
 
-import bench_revision
 import build
 from test_run import TEST_MIB, Run, Suite, at_once
 from touched_tests import CPP, Group, ROOT, SCRIPTS, all_tests, touched
+
+sys.path.append(str(ROOT / "bench"))
+import bench_revision  # noqa: E402
 
 DEV = build.directory_of("dev")
 # For ./dev test PATH: what it may take after compiling the file itself; and to build a program.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The operations of ./dev bench growth, by the names in tools/bench_growth.py. Each gets the broker, the client that is
+// The operations of ./dev bench growth, by the names in bench/bench_growth.py. Each gets the broker, the client that is
 // measured and another client, and returns
 //
 //   add(i, n) makes the i-th of the n things

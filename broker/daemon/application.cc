@@ -31,6 +31,7 @@
 #include "broker/frontend/admin/message_json.h"
 #include "broker/frontend/admin/overview.h"
 #include "broker/frontend/admin/permission.h"
+#include "broker/frontend/console/page.h"
 #include "broker/frontend/grpc/services.h"
 #include "broker/groups/group_metrics.h"
 #include "broker/peers/cluster_metrics.h"
@@ -656,6 +657,7 @@ Status Application::StartHttp() {
   console_ = std::make_unique<frontend::console::ConsoleApi>(
       std::move(methods), shared_.reactors, log_, config_.console.allow_anonymous);
   frontend::http::HttpServer::Pages pages = Pages();
+  pages.files = frontend::console::kPageFiles;
   pages.api = std::bind_front(&frontend::console::ConsoleApi::Answer, console_.get());
   http_server_ = std::make_unique<frontend::http::HttpServer>(std::move(pages), settings);
   return config::OfListener("http", http_server_->Start(config_.listen.http));

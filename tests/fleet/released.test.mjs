@@ -25,7 +25,7 @@ function buildLibraries(folder) {
   }
   const headers = join(libraries, 'include/belfry');
   writeFileSync(join(headers, 'version.h'), readFileSync(join(headers, 'version.h.in'), 'utf8').replaceAll(/@\w+@/g, '0'));
-  const library = run(join(root, 'tools'), '/usr/bin/python3', '-c', `import bench_revision as r; print(r.library_of(r.commit_of('${RELEASE}')))`).toString().trim();
+  const library = run(join(root, 'bench'), '/usr/bin/python3', '-c', `import bench_revision as r; print(r.library_of(r.commit_of('${RELEASE}')))`).toString().trim();
   run(libraries, 'g++', '-std=c++20', '-Iinclude', join(root, 'tests/fleet/library_app.cc'), `-L${library}`, `-Wl,-rpath,${library}`, '-lbelfry_client', '-o', 'fleet_app');
   return libraries;
 }

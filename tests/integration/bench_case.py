@@ -7,7 +7,7 @@ from typing import Any
 
 from processes import BIN, PATIENCE, ROOT
 
-BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py")]
+BENCH = ["/usr/bin/python3", str(ROOT / "bench/bench.py")]
 
 
 class BenchCase(unittest.TestCase):

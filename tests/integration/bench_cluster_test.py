@@ -8,7 +8,7 @@ import unittest
 from bench_case import BenchCase
 from processes import ROOT
 
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tools")]
 import bench_ceiling  # noqa: E402
 import bench_cluster  # noqa: E402
 

@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 from processes import PATIENCE, ROOT
 
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tools")]
 import bench_docs  # noqa: E402
 import bench_plots  # noqa: E402
 import bench_replay_stores  # noqa: E402

@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 from bench_case import BENCH, BenchCase
 from processes import BIN, PATIENCE, ROOT, Stage
 
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tools")]
 import bench_growth  # noqa: E402
 import bench_soak  # noqa: E402
 import bench_soak_faults  # noqa: E402

@@ -9,7 +9,7 @@ import unittest
 from bench_case import BENCH, BenchCase
 from processes import BIN, PATIENCE, ROOT, Stage, eventually
 
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tools")]
 import bench_node  # noqa: E402
 
 

@@ -7,7 +7,7 @@ import unittest
 from bench_case import BenchCase
 from processes import ROOT
 
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tools")]
 import bench_python  # noqa: E402
 
 

@@ -12,12 +12,12 @@ import unittest
 from bench_test import gone
 from processes import BIN, PATIENCE, ROOT
 
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tools")]
 import bench_replay  # noqa: E402
 import bench_replay_stores as stores  # noqa: E402
 from bench_peers import labels_of, redis_peers  # noqa: E402
 
-BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py"), "replay"]
+BENCH = ["/usr/bin/python3", str(ROOT / "bench/bench.py"), "replay"]
 
 
 class Replay(unittest.TestCase):

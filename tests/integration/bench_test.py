@@ -15,7 +15,7 @@ from unittest import mock
 
 from processes import BIN, PATIENCE, ROOT
 
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "tools")]
 import bench as bench_main  # noqa: E402
 import bench_comparison  # noqa: E402
 import bench_idle  # noqa: E402
@@ -29,7 +29,7 @@ from programs import Trouble  # noqa: E402
 SYSTEMS = ["belfry", "redis", "nats"]
 # With each Redis and Valkey of this machine.
 INSTALLED = list(bench_peers.with_redis_peers(LABELS))
-BENCH = ["/usr/bin/python3", str(ROOT / "tools/bench.py"), "--bin", str(BIN)]
+BENCH = ["/usr/bin/python3", str(ROOT / "bench/bench.py"), "--bin", str(BIN)]
 
 
 def gone(pid):

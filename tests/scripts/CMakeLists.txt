@@ -201,7 +201,7 @@ belfry_script_test(lint_workflows TIER lint /usr/bin/python3 tests/systems/workf
 set_tests_properties(lint_workflows PROPERTIES SKIP_RETURN_CODE 77)
 belfry_script_test(lint_javascript TIER lint ${NODE} client-lib/node/node_modules/eslint/bin/eslint.js
   --config client-lib/node/eslint.config.js --max-warnings 0 bench/growth bench/node bench/socketio bench/websocket
-  broker/frontend/http/page deploy/npm examples tests/fleet tests/integration/node tests/integration/pusher
+  broker/frontend/console/page deploy/npm examples tests/fleet tests/integration/node tests/integration/pusher
   tests/integration/runtimes tests/memory)
 belfry_script_test(lint_node_client TIER lint npm --prefix client-lib/node run lint)
 belfry_script_test(lint_socketio_adapter TIER lint npm --prefix client-lib/socketio run lint)

@@ -1,12 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-belfry_embed_page(page_source HEADER broker/frontend/http/page.h NAMESPACE belfry::frontend::http
-  FILES page/api.js page/clients.js page/cluster.js page/cluster_map.js page/dead_letters.js page/dialog.js page/dom.js
-        page/filter.js page/format.js page/graph.js page/groups.js page/history.js page/icon.svg page/incomplete.js
-        page/index.html page/message_list.js page/msgpack.js page/notices.js page/overview.js page/parts.js
-        page/payload.js page/pending.js page/publishers.js page/quantity.js page/routes.js page/search.js
-        page/settings.js page/size.js page/status.css page/status.js page/steady.js page/tail.js page/topic.js
-        page/topics.js page/watch.js page/why.js page/wildcards.js)
 belfry_library(belfry_frontend_http
-  SOURCES http_listener.cc http_server.cc same_origin.cc "${page_source}"
+  SOURCES http_listener.cc http_server.cc same_origin.cc
   DEPS belfry_common belfry_config belfry_observability belfry_reactor belfry_rights belfry_rpc belfry_http
        belfry_workers)

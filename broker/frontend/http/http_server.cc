@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/frontend/http/page.h"
 #include "broker/frontend/http/same_origin.h"
 #include "broker/observability/escape.h"
 #include "net/http/gzip.h"
@@ -139,7 +138,7 @@ Response HttpServer::Route(const Request& request) const {
     return Json(request, *query);
   }
   if (path == "/login") return AskForLogin(request);
-  for (const PageFile& file : kPageFiles) {
+  for (const PageFile& file : pages_.files) {
     if (path != file.path) continue;
     // The browser asks for the password here, and then has it for the other pages.
     const Status status = path == "/" ? LogIn(request).status() : Status();

@@ -2,7 +2,7 @@
 //
 // The pages for operators and their tools, over HTTP/1.1, one request a connection:
 //
-//   /             the console, for people; its files are in page/
+//   /             the console, for people; its files are in ../console/page/
 //   /api/...      what the console asks and does (../console); /login makes a browser log in
 //   /status.json  its overview, for scripts; ?cluster: with topics and sessions of all nodes
 //   /topic.json?name=TOPIC, /session.json?id=ID  one of them
@@ -23,6 +23,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -31,6 +32,7 @@
 #include "broker/frontend/http/http_listener.h"
 #include "broker/observability/readiness.h"
 #include "broker/rights/login.h"
+#include "common/page_file.h"
 #include "common/status.h"
 #include "net/http/query.h"
 
@@ -84,6 +86,8 @@ class HttpServer final : private HttpListener::Site {
     // Answers a POST to /api/... from the console's own page. None: there is no such path.
     std::function<HttpListener::Reply(const belfry::http::Request& request, const Caller& caller)>
         api{};
+    // The files of the console's page.
+    std::span<const PageFile> files{};
   };
 
   explicit HttpServer(Pages pages, HttpServerSettings settings = {})

@@ -8,7 +8,7 @@ import { root } from "./support.mjs";
 
 // Outside a package, Node.js 18 takes a .js file for CommonJS.
 const moduleUrl = (name) => `data:text/javascript;base64,${Buffer.from(
-  readFileSync(join(root, "broker/frontend/http/page", name), "utf8").replace(/from "\.\/(.*?)"/g, (_, other) => `from "${moduleUrl(other)}"`)).toString("base64")}`;
+  readFileSync(join(root, "broker/frontend/console/page", name), "utf8").replace(/from "\.\/(.*?)"/g, (_, other) => `from "${moduleUrl(other)}"`)).toString("base64")}`;
 const { durationText, parseCount, parseDuration, parseSize, sizeText } = await import(moduleUrl("quantity.js"));
 const { messagePackTokens, socketIoTokens } = await import(moduleUrl("msgpack.js"));
 const { doubtOf, isFilter } = await import(moduleUrl("wildcards.js"));

@@ -11,11 +11,11 @@
 #include <string>
 #include <thread>
 
+#include "tests/support/key_server.h"
 #include "tests/support/log_lines.h"
 #include "tests/support/raw_listener.h"
 #include "tests/support/temp_folder.h"
 #include "tests/support/token_key.h"
-#include "tests/unit/broker/auth/key_server.h"
 
 namespace belfry::auth {
 namespace {
@@ -110,7 +110,7 @@ class KeySourceOfWeb : public KeySourceTest {
  protected:
   void Pass(Duration time) { clock_.Advance(time); }
 
-  KeyServer server_;
+  test::KeyServer server_;
 };
 
 TEST_F(KeySourceOfWeb, FetchesAtStart) {

@@ -10,9 +10,9 @@
 #include <string>
 
 #include "net/rpc/tls_context.h"
+#include "tests/support/key_server.h"
 #include "tests/support/raw_listener.h"
 #include "tests/support/test_certificates.h"
-#include "tests/unit/broker/auth/key_server.h"
 
 namespace belfry::http_client {
 namespace {
@@ -40,7 +40,7 @@ std::string WhyNot(const std::string& address, HttpGet::Bounds bounds = {}) {
 }
 
 TEST(HttpGet, BringsTheBody) {
-  KeyServer server;
+  test::KeyServer server;
   const std::string body(300'000, 'k');
   server.Serve(body);
   const auto got = Get(server.address());
@@ -50,7 +50,7 @@ TEST(HttpGet, BringsTheBody) {
 }
 
 TEST(HttpGet, FindsLocalhost) {
-  KeyServer server;
+  test::KeyServer server;
   server.Serve("{}");
   std::string address = server.address();
   address.replace(address.find("127.0.0.1"), 9, "localhost");
@@ -58,7 +58,7 @@ TEST(HttpGet, FindsLocalhost) {
 }
 
 TEST(HttpGet, SaysWhyThereIsNone) {
-  KeyServer server;
+  test::KeyServer server;
   EXPECT_THAT(WhyNot(server.address()), HasSubstr("404 Not Found"));
   server.Serve(std::string(2 << 20, 'k'));
   EXPECT_THAT(WhyNot(server.address()), HasSubstr("sent more than 1MiB"));
@@ -86,7 +86,7 @@ TEST(HttpGet, SaysThatAServerHasNoTls) {
 
 TEST(HttpGet, SaysThatNobodyListens) {
   std::string address;
-  { address = KeyServer().address(); }
+  { address = test::KeyServer().address(); }
   EXPECT_THAT(WhyNot(address), HasSubstr("cannot be reached: 127.0.0.1"));
 }
 
@@ -108,7 +108,7 @@ class HttpGetOverTls : public testing::Test {
 };
 
 TEST_F(HttpGetOverTls, AsksServersThatTheSystemTrusts) {
-  KeyServer server(ContextFor("IP:127.0.0.1"));
+  test::KeyServer server(ContextFor("IP:127.0.0.1"));
   server.Serve("{}");
   const std::string why = WhyNot(server.address());
   EXPECT_THAT(why, HasSubstr("its certificate is refused"));
@@ -121,7 +121,7 @@ TEST_F(HttpGetOverTls, AsksServersThatTheSystemTrusts) {
 
 TEST_F(HttpGetOverTls, WantsTheServersOwnName) {
   Trust();
-  KeyServer server(ContextFor("DNS:other.example,IP:127.0.0.2"));
+  test::KeyServer server(ContextFor("DNS:other.example,IP:127.0.0.2"));
   EXPECT_THAT(WhyNot(server.address()), HasSubstr("IP address mismatch"));
   EXPECT_EQ(server.asked(), 0);
 }

@@ -12,6 +12,7 @@
 #include <list>
 #include <thread>
 
+#include "broker/frontend/console/page.h"
 #include "broker/observability/escape.h"
 #include "common/mutex.h"
 #include "tests/support/sanitizers.h"
@@ -48,7 +49,9 @@ class HttpPages : public testing::Test {
         },
         [](const std::string& id, const Caller&) -> StatusOr<std::string> {
           return NotFound("no session " + id);
-        }};
+        },
+        {},
+        console::kPageFiles};
   }
   // Starts on a port of the system's choice.
   void Start() {

@@ -6,8 +6,8 @@
 
 #include "common/page_file.h"
 
-namespace belfry::frontend::http {
+namespace belfry::frontend::console {
 
 extern const PageFile kPageFiles[37];
 
-}  // namespace belfry::frontend::http
+}  // namespace belfry::frontend::console

@@ -2,7 +2,7 @@
 """The broker and the client library of another revision, for `./dev bench --compare` and tests of upgrades: checked out
 into a temporary worktree below build/, built there once, kept by commit.
 
-  tools/bench_revision.py REV     prints the directory of its programs
+  bench/bench_revision.py REV     prints the directory of its programs
 """
 import os
 import pathlib
@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tools"))
 from programs import Trouble, asked_to_end
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent

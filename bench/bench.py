@@ -5,10 +5,12 @@ Belfry. All servers run on this machine, on loopback, and get the same load from
 Prints medians, their range, and the ratio to the best peer. bench/README.md explains the method."""
 import json
 import os
+import pathlib
 import platform
 import shlex
 import sys
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tools"))
 import bench_cluster
 import bench_counts
 import bench_docs

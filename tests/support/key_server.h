@@ -17,7 +17,7 @@
 #include "common/mutex.h"
 #include "net/stream/server.h"
 
-namespace belfry::auth {
+namespace belfry::test {
 
 class KeyServer final : private stream::Server::Service {
  public:
@@ -105,4 +105,4 @@ class KeyServer final : private stream::Server::Service {
   uint16_t port_ = 0;
 };
 
-}  // namespace belfry::auth
+}  // namespace belfry::test
