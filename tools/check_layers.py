@@ -12,7 +12,7 @@ import sys
 from collections import defaultdict, namedtuple
 
 # Folder -> layer. A folder includes itself, lower layers, and folders of its own layer as long as that
-# makes no circle. The longest name that matches a path counts.
+# makes no circle; nor may its subfolders make one. The longest name that matches a path counts.
 LAYERS = {
     "proto": 0,
     "common": 0,
@@ -40,7 +40,6 @@ LAYERS = {
     "broker/api": 5,
     "broker/cluster": 5,
     "broker/cluster/wire": 5,
-    "broker/replicas/remote": 5,
     "broker/frontend/admin": 7,
     "broker/frontend/grpc": 7,
     "broker/frontend/redis": 7,
@@ -51,6 +50,7 @@ LAYERS = {
     "broker/groups": 6,
     "broker/replicas": 6,
     "broker/replicas/moves": 6,
+    "broker/replicas/remote": 6,
     "broker/replicas/settings": 6,
     "broker/peers": 6,
     "broker/daemon": 8,
@@ -72,6 +72,7 @@ FORBIDDEN = {
     "broker/core": (["net/rpc", "net/reactor", "proto"],
                     "core is a pure state machine: time and output are injected, the wire form is the "
                     "frontends' matter"),
+    "broker/cluster": (["broker/replicas/raft", "broker/replicas/disk"], "broker/replicas builds on the cluster"),
 }
 
 # Library -> (pattern of its headers, folders that own it). "tests/X" may include what X may. Test
@@ -274,6 +275,9 @@ def check(root):
             source = folder_of(include.file, LAYERS)
             if source and source != target and LAYERS.get(target) == LAYERS[source]:
                 siblings[source, target].append(include)
+            parts = os.path.dirname(include.file), os.path.dirname(include.name)
+            if parts[0] != parts[1] and all(part.startswith(target + "/") for part in parts):
+                siblings[parts].append(include)
     for source, target in circles(siblings):
         for include in siblings[source, target]:
             found.append((include.file, include.line,

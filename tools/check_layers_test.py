@@ -82,6 +82,15 @@ class CheckLayers(unittest.TestCase):
             "broker/frontend/redis/a.h": ['"broker/frontend/grpc/a.h"'],
         })
 
+    def test_circle_of_subfolders(self):
+        self.assert_clean({"cli/text/a.h": [], "cli/options/b.h": ['"cli/text/a.h"']})
+        self.assert_caught("include each other", {
+            "cli/text/a.h": ['"cli/options/b.h"'], "cli/options/b.h": ['"cli/text/a.h"']})
+
+    def test_the_cluster_does_not_know_replicas(self):
+        for header in ("broker/replicas/remote/a.h", "broker/replicas/raft/a.h"):
+            self.assert_caught("broker/cluster", {header: [], "broker/cluster/b.h": [f'"{header}"']})
+
     def test_libraries_stay_with_their_owners(self):
         for header, owner, stranger in [
                 ("nghttp2/nghttp2.h", "net/rpc", "net/reactor"),

@@ -142,8 +142,7 @@ void Mesh::Calling::BeginLink(const peer::v1::Hello& hello) {
                                mesh_.feed_.version());
   interest_.emplace(mesh_.feed_, peer.receiving.acknowledged());
   if (mesh_.logs_ != nullptr) {
-    logs_.emplace(mesh_.broker_, mesh_.logs_->own(),
-                  static_cast<replicas::LogService::Asker&>(*this));
+    logs_ = mesh_.logs_->ServePeer(mesh_.broker_, *this);
   }
 }
 

@@ -15,13 +15,13 @@
 #include <string>
 #include <string_view>
 
+#include "broker/cluster/log_sharing.h"
 #include "broker/cluster/mesh.h"
 #include "broker/cluster/wire/zstd.h"
-#include "broker/replicas/remote/log_service.h"
 
 namespace belfry::cluster {
 
-class Mesh::Calling final : public PeerConnectionHandler, private replicas::LogService::Asker {
+class Mesh::Calling final : public PeerConnectionHandler, private LogServer::Asker {
  public:
   Calling(Mesh& mesh, std::unique_ptr<PeerConnection> connection);
 
@@ -70,8 +70,8 @@ class Mesh::Calling final : public PeerConnectionHandler, private replicas::LogS
   std::optional<InterestFeed::Reader> interest_;
   // The peer's last question for counts; 0: it is answered.
   uint64_t counts_asked_ = 0;
-  // None: this node shares no logs.
-  std::optional<replicas::LogService> logs_;
+  // Null if this node shares no logs.
+  std::unique_ptr<LogServer> logs_;
   bool over_ = false;
   // An answer for an operator that comes when this is gone, or over, finds out by it.
   std::shared_ptr<PeerConnection*> answers_to_;

@@ -136,7 +136,7 @@ Status Mesh::Dialled::OnAnswer(const peer::v1::Hello& hello) {
 void Mesh::Dialled::OnService(const peer::v1::Service& service) {
   mesh_.OnService(dial_.node_id, service);
   if (mesh_.logs_ == nullptr || !service.logs() || std::exchange(logs_up_, true)) return;
-  mesh_.logs_->OnUp(dial_.node_id, connection_.get(), mesh_.clock_.Now());
+  mesh_.logs_->OnConnected(dial_.node_id, *connection_, mesh_.clock_.Now());
 }
 
 std::optional<bool> Mesh::Dialled::TellReplica(std::string_view node_id, std::string_view message) {

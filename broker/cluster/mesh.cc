@@ -115,11 +115,9 @@ void Mesh::Accept(std::unique_ptr<PeerConnection> connection) {
   has_callers_ = true;
 }
 
-void Mesh::Share(replicas::SharedLogs& logs) {
+void Mesh::Share(LogSharing& logs) {
   logs_ = &logs;
-  const std::string& self = membership_.options().node_id;
-  own_logs_.emplace(broker_, logs.own(), logs.asker());
-  logs.OnUp(self, &*own_logs_, clock_.Now());
+  own_logs_ = logs.ServeSelf(broker_, clock_.Now());
 }
 
 void Mesh::OnService(const std::string& node_id, const peer::v1::Service& service) {

@@ -9,7 +9,7 @@
 //     own reactors ◀─ records, gaps ─── ReceivingLink  ◀═ connection that the peer dialled
 //     interest table ─ own interest ─▶  InterestFeed   ═▶
 //     topics with replay: what is asked of others' logs goes over the first, of this node's over
-//     the second (SharedLogs, LogService)
+//     the second (LogSharing)
 //
 // The driver's part:
 //   - Before the first publish, every broker of the node, and its core::CommitDispatcher, is
@@ -37,6 +37,7 @@
 
 #include "broker/cluster/clock_comparison.h"
 #include "broker/cluster/interest_feed.h"
+#include "broker/cluster/log_sharing.h"
 #include "broker/cluster/looks.h"
 #include "broker/cluster/membership.h"
 #include "broker/cluster/mesh_options.h"
@@ -46,8 +47,6 @@
 #include "broker/cluster/trunk.h"
 #include "broker/cluster/wire/peer_connection.h"
 #include "broker/core/broker.h"
-#include "broker/replicas/remote/log_service.h"
-#include "broker/replicas/remote/shared_logs.h"
 #include "common/clock.h"
 #include "common/status.h"
 
@@ -70,7 +69,7 @@ class Mesh final : private core::Intake {
   const Membership& membership() const { return membership_; }
   core::Node& node() const { return node_; }
   // This node shares these. Before the first tick; they outlive the mesh.
-  void Share(replicas::SharedLogs& logs);
+  void Share(LogSharing& logs);
 
   // What copies of logs say to each other (peer::v1::ReplicaMessage). Before the first tick.
   void HearReplicasBy(std::function<void(std::string_view message)> hear) {
@@ -271,9 +270,9 @@ class Mesh final : private core::Intake {
   bool is_quiet_;
   uint64_t joined_through_ = 0;
   // Null: this node shares none.
-  replicas::SharedLogs* logs_ = nullptr;
+  LogSharing* logs_ = nullptr;
   // Of what this node asks itself.
-  std::optional<replicas::LogService> own_logs_;
+  std::unique_ptr<LogServer> own_logs_;
   // None: this node keeps no copies.
   std::function<void(std::string_view message)> hear_replicas_;
   bool holding_logs_ = false;

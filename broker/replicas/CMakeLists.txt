@@ -10,4 +10,5 @@ belfry_library(belfry_replicas
           settings/settings_commit.cc settings/voter.cc
           settings/settings_changes.cc settings/settings_exchange.cc settings/shared_settings.cc
           settings/shared_settings_file.cc
-  DEPS belfry_api belfry_cluster belfry_config belfry_observability belfry_replicas_disk belfry_store_catalog)
+  DEPS belfry_api belfry_cluster belfry_config belfry_observability belfry_replicas_disk belfry_replicas_remote
+       belfry_store_catalog)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/replicas/known_groups.h"
+#include "broker/replicas/remote/shard_map.h"
 
 #include <algorithm>
 #include <set>

@@ -22,6 +22,7 @@
 #include "broker/replicas/moves/arriving_logs.h"
 #include "broker/replicas/moves/places.h"
 #include "broker/replicas/moves/waiting_appends.h"
+#include "broker/replicas/remote/shard_map.h"
 #include "broker/replicas/settings/led_log_settings.h"
 #include "broker/store/settings/topic_catalog.h"
 

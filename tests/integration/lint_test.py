@@ -103,6 +103,14 @@ class Lint(unittest.TestCase):
         self.write("not_in_git.cc", f"{GOOD}int loose;\n")
         self.assertEqual(self.checked(), {"edited.cc", "committed.h", "not_in_git.cc"})
 
+    def test_an_old_file_stays_exempt_when_it_is_rewritten_and_then_moved(self) -> None:
+        self.write("old.cc", "int rewritten;\n")
+        self.commit()
+        self.git("mv", "old.cc", "far_away.cc")
+        self.assertEqual(self.checked(), set())
+        self.commit()
+        self.assertEqual(self.checked(), set())
+
     def test_a_file_that_passed_is_checked_again_only_when_it_changes(self) -> None:
         self.write("a.cc", GOOD)
         self.write("b.cc", f"{GOOD}int b;\n")

@@ -20,6 +20,7 @@
 #include <utility>
 
 #include "belfry/peer/v1/peer.pb.h"
+#include "broker/cluster/log_sharing.h"
 #include "broker/core/broker.h"
 #include "broker/core/publishing/append_waiter.h"
 #include "broker/core/replay/replay_catalog.h"
@@ -28,31 +29,21 @@
 
 namespace belfry::replicas {
 
-class LogService {
+class LogService final : public cluster::LogServer {
  public:
-  class Asker {
-   public:
-    virtual bool takes_answers() const = 0;
-    virtual void OnAnswer(peer::v1::LogsAnswer answer) = 0;
-
-   protected:
-    ~Asker() = default;
-  };
-
   // `broker` is that of reactor 0, `own` the catalog of this node's logs alone.
   LogService(core::Broker& broker, core::ReplayCatalog& own, Asker& asker);
-  ~LogService();
+  ~LogService() override;
   LogService(const LogService&) = delete;
   LogService& operator=(const LogService&) = delete;
 
-  Status OnRequest(std::string_view message);
+  Status OnRequest(std::string_view message) override;
   // The same for an append of this node's own publishers. `route`: without `copies`.
   void Append(uint64_t id, core::Append append, core::ReplayCatalog::Route route);
   // Of this node's own requests. For those of another one, its connection is read or not.
   bool takes_requests() const { return takes_requests_; }
-  void SetTakesRequests(bool takes) { takes_requests_ = takes; }
-  // Sends what the asker takes, and reads on.
-  void EndTurn();
+  void SetTakesRequests(bool takes) override { takes_requests_ = takes; }
+  void EndTurn() override;
 
  private:
   // Waits for the outcome of one append.

@@ -478,6 +478,17 @@ void SharedLogs::OnService(std::string_view node_id, const peer::v1::Service& se
   TellLogsBack(node_, std::string(node_id));
 }
 
+std::unique_ptr<cluster::LogServer> SharedLogs::ServePeer(core::Broker& broker,
+                                                          LogService::Asker& asker) {
+  return std::make_unique<LogService>(broker, own_, asker);
+}
+
+std::unique_ptr<cluster::LogServer> SharedLogs::ServeSelf(core::Broker& broker, Instant now) {
+  auto service = std::make_unique<LogService>(broker, own_, static_cast<LogService::Asker&>(*this));
+  OnUp(options_.node_id, service.get(), now);
+  return service;
+}
+
 void SharedLogs::OnUp(std::string_view node_id, LogsAt at, Instant now) {
   groups_.OnUp(node_id, at, now);
   if (node_id == options_.node_id) here_->requests().OnUp(at);

@@ -3,8 +3,8 @@
 // Topics with replay in a cluster: the ReplayCatalog of a node that shares logs. Each topic has its
 // log on one node (ShardMap), and whoever asks here need not know which: this node's own are behind
 // its own catalog, those of others behind a RemoteLog each. A topic with copies is asked for where
-// the leader of its group is, be it this node (GroupRoutes). All nodes have the same settings:
-// others are not let into the cluster (MembershipOptions::logs_digest).
+// the leader of its group is, be it this node (GroupRoutes). The settings of two nodes may
+// differ while a change spreads, so a request that a log refuses follows it to its new place.
 //
 // Lifecycle: made before the node's brokers run, given to its mesh. Threads: Thread-safe but where
 // it says "mesh". Ownership: node, own catalog and clock outlive it.
@@ -21,6 +21,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/cluster/log_sharing.h"
 #include "broker/core/node/node.h"
 #include "broker/core/replay/replay_catalog.h"
 #include "broker/replicas/remote/group_routes.h"
@@ -45,6 +46,7 @@ struct SharedLogsOptions {
 };
 
 class SharedLogs final : public core::ReplayCatalog,
+                         public cluster::LogSharing,
                          private LogService::Asker,
                          private LogRequests::Places {
  public:
@@ -89,22 +91,22 @@ class SharedLogs final : public core::ReplayCatalog,
   void SetHomes(const std::vector<std::string>& nodes);
   // These nodes keep topics with copies from now on.
   void SetKeepers(const std::vector<std::string>& nodes);
-  // A node, or this one, says what it does for others.
-  void OnService(std::string_view node_id, const peer::v1::Service& service, Instant now);
-  // This node asks its own logs there.
-  LogService::Asker& asker() { return *this; }
-  // That node answers for its logs.
-  void OnUp(std::string_view node_id, LogsAt at, Instant now);
-  void OnDown(std::string_view node_id, Instant now);
-  // That node stops as planned, so listings of replicated topics do not wait for its return.
-  void OnGoodbye(std::string_view node_id);
-  void OnForgotten(const std::string& node_id) { arrivals_.erase(node_id); }
-  bool Answers(std::string_view node_id) const;
-  Status OnAnswer(std::string_view node_id, std::string_view message);
-  // Counts the answers that were a part of a long listing, other than its last.
-  uint64_t long_listing_parts() const { return long_listing_parts_; }
-  void EndTurn();
-  void Tick(Instant now);
+  std::unique_ptr<cluster::LogServer> ServePeer(core::Broker& broker,
+                                                LogService::Asker& asker) override;
+  std::unique_ptr<cluster::LogServer> ServeSelf(core::Broker& broker, Instant now) override;
+  void OnService(std::string_view node_id, const peer::v1::Service& service, Instant now) override;
+  void OnConnected(std::string_view node_id, cluster::PeerConnection& connection,
+                   Instant now) override {
+    OnUp(node_id, &connection, now);
+  }
+  void OnDown(std::string_view node_id, Instant now) override;
+  void OnGoodbye(std::string_view node_id) override;
+  void OnForgotten(const std::string& node_id) override { arrivals_.erase(node_id); }
+  bool Answers(std::string_view node_id) const override;
+  Status OnAnswer(std::string_view node_id, std::string_view message) override;
+  uint64_t long_listing_parts() const override { return long_listing_parts_; }
+  void EndTurn() override;
+  void Tick(Instant now) override;
   // Why topics with these numbers of copies are unavailable, for people.
   std::vector<std::string> GroupProblems(const std::set<uint64_t>& replicas) const {
     return groups_.Problems(replicas);
@@ -128,6 +130,8 @@ class SharedLogs final : public core::ReplayCatalog,
 
   using Others = std::map<std::string, std::unique_ptr<RemoteLog>, std::less<>>;
 
+  // That node answers for its logs.
+  void OnUp(std::string_view node_id, LogsAt at, Instant now);
   bool takes_answers() const override { return true; }
   void OnAnswer(peer::v1::LogsAnswer answer) override;
   Status OnAnswer(std::string_view node_id, peer::v1::LogsAnswer answer);

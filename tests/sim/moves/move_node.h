@@ -20,6 +20,7 @@
 
 #include "broker/replicas/led_topics.h"
 #include "broker/replicas/moves/leaving_logs.h"
+#include "broker/replicas/remote/shard_map.h"
 #include "tests/sim/group_copy.h"
 
 namespace belfry::sim {

@@ -4,7 +4,7 @@ belfry_test(cluster_test
           mesh_looks_test.cc mesh_regions_test.cc
           mesh_peer_conduct_test.cc mesh_test.cc reachable_address_test.cc session_move_test.cc
           wire/records_frame_test.cc
-  DEPS belfry_cluster belfry_fake_peer_network belfry_store_memory
+  DEPS belfry_cluster belfry_replicas_remote belfry_fake_peer_network belfry_store_memory
   LABELS unit)
 
 # A binary of its own: it counts the heap.

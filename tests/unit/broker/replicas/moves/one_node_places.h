@@ -11,6 +11,7 @@
 #include "broker/replicas/disk/raft_driver.h"
 #include "broker/replicas/moves/arriving_logs.h"
 #include "broker/replicas/moves/leaving_logs.h"
+#include "broker/replicas/remote/shard_map.h"
 #include "tests/contract/log_harness.h"
 #include "tests/support/belfryd_process.h"
 
