@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// All errors of this package. The codes are those of docs/reference/errors.md.
-import type { Message } from './message.js';
+// The errors of this package, except RequestError, which holds messages.
+// The codes are those of docs/reference/errors.md.
 import { Fields } from './protobuf.js';
 import * as wire from './wire.js';
 
@@ -142,18 +142,6 @@ export class SubscribeError extends BelfryError {
   override name = 'SubscribeError';
 }
 
-/** A request has not got the replies that it wanted. For REQUEST_FAILED the message is that of the handler's error. */
-export class RequestError extends BelfryError {
-  override name = 'RequestError';
-  /** The successful replies that did come. */
-  readonly replies: Message[];
-
-  constructor(code: string, why: string, replies: Message[], details?: ErrorDetails) {
-    super(code, why, details);
-    this.replies = replies;
-  }
-}
-
 /** An argument is wrong. */
 export class InvalidOption extends BelfryError {
   override name = 'InvalidOption';
@@ -162,7 +150,7 @@ export class InvalidOption extends BelfryError {
   }
 }
 
-for (const [name, type] of Object.entries({ BelfryError, ConnectError, PublishError, RequestError, SubscribeError, InvalidOption })) {
+for (const [name, type] of Object.entries({ BelfryError, ConnectError, PublishError, SubscribeError, InvalidOption })) {
   shareInstanceof(type, name);
 }
 

@@ -2,7 +2,8 @@
 export type { Attempt } from './attempt.js';
 export { Client } from './client.js';
 export { connect } from './connect.js';
-export { BelfryError, ConnectError, InvalidOption, PublishError, RequestError, SubscribeError } from './errors.js';
+export { BelfryError, ConnectError, InvalidOption, PublishError, SubscribeError } from './errors.js';
+export { RequestError } from './request-error.js';
 export type { TopicOptions } from './ensure-topics.js';
 export type { Filter, Topic } from './filter.js';
 export type { Attached, Complete, Gap, GapCause, Started, TopicGap, Verdict } from './gap.js';

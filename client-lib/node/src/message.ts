@@ -4,7 +4,6 @@ import { inspect } from 'node:util';
 import { Fields } from './protobuf.js';
 import { shareInstanceof } from './errors.js';
 import { idOfPosition, type Position } from './positions.js';
-import type { Delivery } from './deliveries.js';
 import * as wire from './wire.js';
 
 /** What `json()` returns if the application names no payload type. */
@@ -23,7 +22,11 @@ export interface MessageJson {
   base64?: string;
 }
 
-type Source = Pick<Delivery, 'buffer' | 'positionOf' | 'arrived'>;
+interface Source {
+  readonly buffer: Buffer;
+  readonly arrived: number;
+  positionOf(index: number): Position | undefined;
+}
 
 /**
  * A message as it was received: a view of its bytes. Nothing is decoded that nobody asks for. To keep a small message for

@@ -7,7 +7,8 @@
 import { randomUUID } from 'node:crypto';
 import { checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
 import { addressOf, checkTopic, OwnTopic, type Link } from './client-topics.js';
-import { InvalidOption, isShortage, PublishError, RequestError, toError } from './errors.js';
+import { InvalidOption, isShortage, PublishError, toError } from './errors.js';
+import { RequestError } from './request-error.js';
 import type { Message } from './message.js';
 import { encodePayload } from './payload.js';
 import type { PublishOptions } from './publishes.js';

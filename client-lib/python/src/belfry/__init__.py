@@ -2,7 +2,7 @@
 """The client library of Belfry, for asyncio. `belfry.blocking` has the same client for threads."""
 from ._arguments import Duration, Headers, Key, Payload
 from ._client import Client, connect
-from ._errors import BelfryError, ConnectError, InvalidOption, PublishError, RequestError, SubscribeError
+from ._errors import BelfryError, ConnectError, InvalidOption, PublishError, SubscribeError
 from ._events import Attached, CaughtUp, Complete, Gap, GapCause, Item, Started, TopicGap, Verdict
 from ._filter import Filter, Glob, Topic
 from ._holds import Lease, Member
@@ -14,6 +14,7 @@ from ._position_store import FilePositions, PositionStore
 from ._positions import Position, Positions
 from ._publishes import Ack, Published
 from ._queue import Overflow
+from ._request_error import RequestError
 from ._start import After, Last, LastMatching, Offset, Start
 from ._subscription import Subscription
 from ._tls import Tls

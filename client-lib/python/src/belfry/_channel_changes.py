@@ -8,11 +8,12 @@ import time
 from collections.abc import Awaitable, Callable
 
 from ._client import Client
-from ._errors import BelfryError, RequestError
+from ._errors import BelfryError
 from ._filter import Topic
 from ._message import Message
 from ._notices import log
 from ._outage import wait_for_session
+from ._request_error import RequestError
 from ._start import After, Start
 from ._stored_topics import StoredTopics
 from ._tasks import Backoff, is_done_within

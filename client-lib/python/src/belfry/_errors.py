@@ -1,14 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The exceptions of this package."""
+"""The exceptions of this package, except RequestError."""
 import re
-from typing import TYPE_CHECKING, Any, Literal, TypeVar
+from typing import Any, Literal, TypeVar
 
 from . import _wire as wire
 from ._codes import CODES
 from ._protobuf import Fields
-
-if TYPE_CHECKING:
-    from ._message import Message
 
 _CURES = dict(CODES.values())
 # gRPC statuses that come without a code of Belfry.
@@ -56,12 +53,6 @@ class PublishError(BelfryError):
 
 class SubscribeError(BelfryError):
     """The broker has refused or ended a subscription or a worker."""
-
-
-class RequestError(BelfryError):
-    """A request did not get the replies that it wanted."""
-    replies: "tuple[Message, ...]" = ()
-    """The successful replies that did arrive."""
 
 
 class InvalidOption(BelfryError, ValueError):

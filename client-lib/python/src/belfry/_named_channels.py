@@ -13,12 +13,13 @@ from collections.abc import Iterator
 
 from ._channel_queues import ChannelQueues
 from ._client import Client
-from ._errors import BelfryError, RequestError
+from ._errors import BelfryError
 from ._events import Gap
 from ._filter import Topic
 from ._job import Job
 from ._open_topics import OpenTopics
 from ._outage import wait_for_session
+from ._request_error import RequestError
 from ._stored_topics import StoredTopics
 from ._tasks import is_done_within
 from ._worker import Pause, Worker

@@ -12,9 +12,10 @@ import time
 from ._arguments import Duration, Headers, Payload, check_headers, check_key, check_topic, encode_payload, seconds_of
 from ._client_topics import MAILBOX, OwnTopic, address_of
 from ._connection import Connection
-from ._errors import BelfryError, PublishError, RequestError, timed_out
+from ._errors import BelfryError, PublishError, timed_out
 from ._message import Message
 from ._publishes import ACCEPTED, Published, tail_of
+from ._request_error import RequestError
 from ._tasks import fail, settle
 
 
