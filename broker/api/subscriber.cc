@@ -2,7 +2,6 @@
 #include "broker/api/subscriber.h"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -22,9 +21,24 @@ bool CanResume(Caller& caller, FilterView filter) {
 }
 
 std::string_view NameOf(core::GapCause cause) {
-  constexpr std::array<std::string_view, 7> kCauses = {
-      "overflow", "reconnect", "peer-link", "retention", "memory", "topic-reset", "damaged"};
-  return kCauses[static_cast<size_t>(cause) % kCauses.size()];
+  switch (cause) {
+    case core::GapCause::kOverflow:
+      return "overflow";
+    case core::GapCause::kReconnect:
+      return "reconnect";
+    case core::GapCause::kPeerLink:
+      return "peer-link";
+    case core::GapCause::kRetention:
+      return "retention";
+    case core::GapCause::kMemory:
+      return "memory";
+    case core::GapCause::kTopicReset:
+      return "topic-reset";
+    case core::GapCause::kDamaged:
+      return "damaged";
+  }
+  // A newer node has reported the gap.
+  return "unknown";
 }
 
 ErrorCode Subscriber::Open(std::string client_id, Duration heartbeat, std::string library) {

@@ -11,6 +11,8 @@ namespace belfry::client {
 
 inline GapCause GapCauseFromWire(v1::GapCause cause) {
   switch (cause) {
+    case v1::GAP_CAUSE_OVERFLOW:
+      return GapCause::kOverflow;
     case v1::GAP_CAUSE_RECONNECT:
       return GapCause::kReconnect;
     case v1::GAP_CAUSE_PEER_LINK:
@@ -24,7 +26,7 @@ inline GapCause GapCauseFromWire(v1::GapCause cause) {
     case v1::GAP_CAUSE_DAMAGED:
       return GapCause::kDamaged;
     default:
-      return GapCause::kOverflow;
+      return GapCause::kUnknown;
   }
 }
 

@@ -69,8 +69,8 @@ endfunction()
 
 belfry_python_tests(
   addresses admin_permission admin_service belfry_admin_command belfry_backup belfry_command belfry_replay_command
-  certificates check_config cluster dead_letters ensure_topics environment error_codes examples globs groups
-  idempotency incidents libraries_page listener_contract log_reader manual mercure mercure_presence
+  certificates check_config cluster dead_letters ensure_topics environment error_codes examples gap_causes globs
+  groups idempotency incidents libraries_page listener_contract log_reader manual mercure mercure_presence
   metrics_listener on_call open_files ordering presence_command pusher_page redis_difference redis_door redis_faults redis_relay
   redis_tools reference_docs regions shared_connection start_pages state_page store_formats tls_page topic_delete
   topic_settings unix_sockets users users_page values values_in_cluster waiting web_bodies web_listener

@@ -101,6 +101,8 @@ enum class GapCause {
   kLocalOverflow,
   // They are damaged on the broker's disk; only with Start::SkipDamaged.
   kDamaged,
+  // A newer broker has reported a cause that this library does not know.
+  kUnknown,
 };
 
 // A stable name for logs and JSON, such as "local_overflow".
@@ -122,6 +124,8 @@ constexpr const char* ToString(GapCause cause) {
       return "local_overflow";
     case GapCause::kDamaged:
       return "damaged";
+    case GapCause::kUnknown:
+      break;
   }
   return "unknown";
 }

@@ -9,10 +9,12 @@ import * as wire from './wire.js';
  * overflow: a queue of the broker was full. reconnect: the connection was lost, and the session could not be resumed.
  * peer-link: a link between two nodes lost them. retention: the log no longer had them. memory: the broker was short of
  * memory. topic-reset: the log was deleted or replaced. damaged: they are damaged on the broker's disk. local-overflow: the
- * queue in this process was full, because the handler is too slow.
+ * queue in this process was full, because the handler is too slow. unknown: a newer broker has reported a cause that this
+ * library does not know.
  */
 export type GapCause =
-  | 'overflow' | 'reconnect' | 'peer-link' | 'retention' | 'memory' | 'topic-reset' | 'damaged' | 'local-overflow';
+  | 'overflow' | 'reconnect' | 'peer-link' | 'retention' | 'memory' | 'topic-reset' | 'damaged' | 'local-overflow'
+  | 'unknown';
 const CAUSES: GapCause[] = ['overflow', 'reconnect', 'peer-link', 'retention', 'memory', 'topic-reset', 'damaged'];
 
 export interface TopicGap {
@@ -75,7 +77,7 @@ export function verdictOf(number: number): Verdict {
 export function gapFrom(gap: Fields): Gap {
   return {
     kind: 'gap',
-    cause: CAUSES[gap.number(wire.Gap.cause)] ?? 'overflow',
+    cause: CAUSES[gap.number(wire.Gap.cause)] ?? 'unknown',
     count: gap.number(wire.Gap.countKnown) === 0 ? undefined : gap.number(wire.Gap.count),
     topics: gap.messages(wire.Gap.topics).map(topic => ({
       topic: topic.text(wire.TopicGap.topic),

@@ -8,7 +8,7 @@ import type { Message } from './message.js';
 import { HEADERS, isEnd, lastRecord, streamOf, TEXT, type Piece, type ResumableStream, type StreamTopic } from './stream-records.js';
 
 // Other gaps concern live messages.
-const LOSSES: GapCause[] = ['retention', 'topic-reset', 'damaged'];
+const LOSSES: GapCause[] = ['retention', 'topic-reset', 'damaged', 'unknown'];
 
 /** `patience`: in ms; after so much silence, the reader checks that it reaches the broker and that the stream still exists. */
 export function readStream(client: Client, topic: StreamTopic, skip: number, patience: number): ResumableStream {

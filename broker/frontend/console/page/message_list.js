@@ -39,7 +39,7 @@ export async function fetchWhole(request) {
 export const headersOf = (message, name) => (message.headers ?? []).filter(({ key }) => key === name).map(({ value }) => label(value));
 
 export function gapText({ cause, count: lost, count_known }) {
-  const why = cause.replace("GAP_CAUSE_", "").replace("_", " ").toLowerCase();
+  const why = /^GAP_CAUSE_(.*)/.exec(cause)?.[1].replaceAll("_", " ").toLowerCase() ?? "unknown";
   return `Gap (${why}): ${count_known ? count(lost) : "an unknown number of"} messages are missing here.`;
 }
 

@@ -9,12 +9,13 @@ from ._positions import NO_EPOCH, Position
 from ._protobuf import Fields
 
 GapCause = Literal["overflow", "reconnect", "peer-link", "retention", "memory", "topic-reset", "damaged",
-                   "local-overflow"]
+                   "local-overflow", "unknown"]
+"""unknown: a newer broker has reported a cause that this library does not know."""
 Verdict = Literal["new", "resumed", "gapped", "reset"]
 """gapped: retention has removed what was next. reset: the log was replaced, and is read from its start."""
 
-_CAUSES: dict[int, GapCause] = {1: "reconnect", 2: "peer-link", 3: "retention", 4: "memory", 5: "topic-reset",
-                                6: "damaged"}
+_CAUSES: dict[int, GapCause] = {0: "overflow", 1: "reconnect", 2: "peer-link", 3: "retention", 4: "memory",
+                                5: "topic-reset", 6: "damaged"}
 _VERDICTS: dict[int, Verdict] = {1: "resumed", 2: "gapped", 3: "reset"}
 GAP_TOPICS_MAX = 64
 
@@ -90,7 +91,7 @@ def verdict_of(number: int) -> Verdict:
 
 def gap_from(gap: Fields) -> Gap:
     """Of a belfry.v1.Gap."""
-    return Gap(_CAUSES.get(gap.number(wire.Gap.cause), "overflow"),
+    return Gap(_CAUSES.get(gap.number(wire.Gap.cause), "unknown"),
                gap.number(wire.Gap.count) if gap.flag(wire.Gap.count_known) else None,
                tuple(TopicGap(each.text(wire.TopicGap.topic), each.number(wire.TopicGap.count),
                               each.id(wire.TopicGap.epoch), each.number(wire.TopicGap.from_offset),
