@@ -71,7 +71,8 @@ std::optional<int64_t> DateIn(const nlohmann::json& claims, std::string_view nam
 // A string or a whole number. Empty: the claim is neither.
 std::string NameIn(const nlohmann::json& claims, std::string_view name) {
   const nlohmann::json* const claim = json::FieldOf(claims, name);
-  return claim != nullptr && claim->is_number_unsigned() ? claim->dump() : json::TextOf(claims, name);
+  return claim != nullptr && claim->is_number_unsigned() ? claim->dump()
+                                                         : json::TextOf(claims, name);
 }
 
 // Anybody can sign up with another's address. Amazon Cognito writes the flag as a string.

@@ -53,7 +53,8 @@ void KeyRenewal::Begin() {
   wait_.Cancel();
   begun_ = clock_.Now();
   times_.Begin(begun_);
-  get_.emplace(reactor_, address_, http_client::HttpGet::Bounds{}, [this](const auto& text) { Take(text); });
+  get_.emplace(reactor_, address_, http_client::HttpGet::Bounds{},
+               [this](const auto& text) { Take(text); });
 }
 
 void KeyRenewal::Take(const StatusOr<std::string>& text) {

@@ -95,7 +95,8 @@ Status AddDetail(const nlohmann::json& detail, std::string_view origin, MercureG
   for (const nlohmann::json& topic : *topics) {
     const std::string match = topic.is_object() ? json::TextOf(topic, "match") : std::string();
     if (match.empty()) return BadClaim("authorization_details has a topic without match");
-    const std::string type = topic.contains("match_type") ? json::TextOf(topic, "match_type") : "exact";
+    const std::string type =
+        topic.contains("match_type") ? json::TextOf(topic, "match_type") : "exact";
     if (type != "exact" && type != "urlpattern") {
       return BadClaim(fmt::format("authorization_details has the unsupported match_type {}",
                                   observability::JsonField(type, 64)));

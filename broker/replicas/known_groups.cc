@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/replicas/known_groups.h"
-#include "broker/replicas/remote/shard_map.h"
 
 #include <algorithm>
 #include <set>
+
+#include "broker/replicas/remote/shard_map.h"
 
 namespace belfry::replicas {
 

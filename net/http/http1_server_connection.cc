@@ -5,7 +5,8 @@
 
 namespace belfry::http {
 
-Http1ServerConnection::Http1ServerConnection(const Http1Context& context, stream::Connection& connection)
+Http1ServerConnection::Http1ServerConnection(const Http1Context& context,
+                                             stream::Connection& connection)
     : connection_(connection),
       request_time_(context.request_time),
       one_request_(context.one_request),

@@ -15,7 +15,8 @@ constexpr Duration kLastWordsTime = std::chrono::seconds(1);
 
 }  // namespace
 
-Http2ServerConnection::Http2ServerConnection(const ConnectionContext& context, stream::Connection& connection)
+Http2ServerConnection::Http2ServerConnection(const ConnectionContext& context,
+                                             stream::Connection& connection)
     : context_(context),
       connection_(connection),
       handlers_(context.open(connection, static_cast<Throttle&>(*this))),

@@ -15,7 +15,9 @@
 
 namespace belfry::http {
 
-class Http2ServerConnection final : public stream::Talk, private rpc::Http2Session::Owner, private Throttle {
+class Http2ServerConnection final : public stream::Talk,
+                                    private rpc::Http2Session::Owner,
+                                    private Throttle {
  public:
   Http2ServerConnection(const ConnectionContext& context, stream::Connection& connection);
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Detects the HTTP version of a new connection, and hands it to Http1ServerConnection or Http2ServerConnection. Unless
-// ALPN has chosen HTTP/2, the first bytes decide: HTTP/2 begins with a line that HTTP/1 never has.
+// Detects the HTTP version of a new connection, and hands it to Http1ServerConnection or
+// Http2ServerConnection. Unless ALPN has chosen HTTP/2, the first bytes decide: HTTP/2 begins with
+// a line that HTTP/1 never has.
 //
 // Threads: Confined to the connection's reactor. Source: RFC 9113, 3.3 and 3.4.
 #pragma once

@@ -23,7 +23,8 @@ Status AddSecret(std::string_view key, const std::string& file, App& app) {
 Status AddWebhook(std::string_view key, std::string id, const config::WebhookConfig& table,
                   App& app) {
   if (table.app != app.id || table.url.empty()) return {};
-  auto address = http_client::WebAddress::Parse(table.url, http_client::WebAddress::Plain::kAnywhere);
+  auto address =
+      http_client::WebAddress::Parse(table.url, http_client::WebAddress::Plain::kAnywhere);
   if (!address.ok()) {
     return InvalidArgument(
         fmt::format("{} = \"{}\" {}", key, WithoutSecrets(table.url), MessageOf(address.status())));

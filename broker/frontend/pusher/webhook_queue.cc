@@ -252,8 +252,8 @@ void WebhookQueue::Send(std::deque<WebhookEvent>& events, size_t count, Poster& 
     }
     (this->*then)(status);
   };
-  poster.request = std::make_unique<http_client::HttpGet>(reactor_, target_->address,
-                                                   http_client::HttpGet::Bounds(), on_outcome, post);
+  poster.request = std::make_unique<http_client::HttpGet>(
+      reactor_, target_->address, http_client::HttpGet::Bounds(), on_outcome, post);
 }
 
 bool WebhookQueue::IsOld(const WebhookEvent& event) const {

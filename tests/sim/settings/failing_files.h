@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Makes the small files of a simulated node fail (store/files/file_bytes.h). The linker redirects the
-// system calls at which such a write begins to count.
+// Makes the small files of a simulated node fail (store/files/file_bytes.h). The linker redirects
+// the system calls at which such a write begins to count.
 //
 // Threads: Confined.
 #pragma once
