@@ -4,8 +4,9 @@
 // preset can check who holds what. absl::Mutex is not used: Debian's library is not instrumented
 // and gives false reports under ThreadSanitizer.
 //
-// All locks of Belfry are leaf locks: nothing is called out to while one is held. Nobody locks a
-// SharedMutex for reading who already holds it: with a writer waiting that would never end.
+// Most locks of Belfry are leaf locks; docs/internals/concurrency.md lists those under which other
+// code runs. Nobody locks a SharedMutex for reading who already holds it: with a writer waiting
+// that would never end.
 // Threads: Thread-safe.
 #pragma once
 

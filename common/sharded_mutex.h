@@ -3,7 +3,7 @@
 // A reader-writer lock for data that many threads read at once. A reader locks one shard, so that
 // readers do not all write to one cache line; a writer locks every shard.
 //
-// Threads: Thread-safe. A leaf lock, as those of mutex.h.
+// Threads: Thread-safe. A leaf lock.
 #pragma once
 
 #include <array>
