@@ -11,7 +11,7 @@
 namespace belfry::store {
 namespace {
 
-std::string FolderIn(const std::string& data_dir) { return data_dir + "/backup"; }
+std::string BackupDirectoryIn(const std::string& data_dir) { return data_dir + "/backup"; }
 
 Status Failed(std::string_view what, const std::string& path, std::string_view why) {
   return FailedPrecondition(fmt::format("cannot {} {}: {}", what, path, why));
@@ -19,20 +19,21 @@ Status Failed(std::string_view what, const std::string& path, std::string_view w
 
 }  // namespace
 
-void Backup::Tidy(const std::string& data_dir) { RemoveAll(FolderIn(data_dir)); }
+void Backup::Tidy(const std::string& data_dir) { RemoveAll(BackupDirectoryIn(data_dir)); }
 
 StatusOr<std::unique_ptr<Backup>> Backup::Make(const std::string& data_dir,
                                                const std::vector<Store>& stores,
                                                bool with_settings) {
   Tidy(data_dir);
-  // RocksDB wants to know the whole path.
+  // RocksDB requires an absolute path.
   std::unique_ptr<Backup> backup(
-      new Backup(FolderIn(std::filesystem::absolute(data_dir).string())));
+      new Backup(BackupDirectoryIn(std::filesystem::absolute(data_dir).string())));
   const std::string& folder = backup->pieces_.folder();
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error) return Failed("make", folder, error.message());
-  // Before the topics: one that is set in between is then merely not set.
+  // Copy the settings before the stores. A topic that is configured in between then merely lacks
+  // its settings.
   const std::string settings = SettingsFilePath(data_dir);
   if (with_settings && std::filesystem::exists(settings, error)) {
     std::filesystem::copy_file(settings, SettingsFilePath(folder), error);

@@ -46,7 +46,7 @@ Status WriteGroupEntries(const std::string& topic, const TopicSettings& settings
     }
     append.sequences = {{.first = 1, .count = static_cast<uint32_t>(append.records.size())}};
     store.Append(std::move(append));
-    // A change is done after the appends before it.
+    // Configure completes only after the earlier appends, so it serves as a barrier.
     PendingChanges stored;
     store.Configure(topic, settings, stored.Add());
     stored.Wait();

@@ -8,7 +8,7 @@
 //     entry = size:4 check:8 belfry.v1.Message       check: FNV-1a 64 of the message
 //     end   = an entry of size 0
 //
-// The entries of a topic are consecutive. Of two with the same key, the later one counts.
+// The entries of a topic are consecutive. If two have the same key, the later entry wins.
 //
 // Threads: functions without state; RestoreGroupState blocks on the disk.
 #pragma once
@@ -24,11 +24,11 @@ namespace belfry::store {
 inline constexpr std::string_view kGroupStateFile = "group-state";
 inline constexpr std::string_view kGroupStateMagic = "belfry-group-state 1\n";
 
-// An empty message ends the file.
+// Appends an entry to `file`. An empty message ends the file.
 void AddGroupStateEntry(std::string_view message, std::string& file);
 
-// Replaces the state of each group in `store` by that in `file`, and deletes the groups that `file`
-// lacks. Returns DATA_LOSS if the file is damaged.
+// Replaces the state of each consumer group in `store` with its state in `file`, and deletes the
+// groups that `file` lacks. Returns DATA_LOSS if the file is corrupt.
 Status RestoreGroupState(std::string_view file, TopicStore& store);
 
 }  // namespace belfry::store

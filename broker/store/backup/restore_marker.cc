@@ -19,7 +19,7 @@ void SetOneReplica(PartialSettings& set) {
   set.values.replicas = 1;
 }
 
-// Without other nodes, more replicas would be waited for.
+// Sets every replication factor to 1, because a single node would wait for the other replicas.
 TopicRules::RunTime WithOneReplica(TopicRules::RunTime rules) {
   PersistentMap(rules.topics).ForEach("", [&rules](const std::string& topic, PartialSettings set) {
     SetOneReplica(set);
@@ -53,7 +53,7 @@ std::optional<TopicRules::RunTime> RestoredSettings(const std::string& data_dir,
 }
 
 void RemoveRestoreMarker(const std::string& data_dir) {
-  // If it stays, the shared settings outrank it.
+  // A failure is harmless, because the shared settings take precedence over the marker.
   RemoveAll(MarkerIn(data_dir));
 }
 

@@ -27,16 +27,16 @@ namespace fs = std::filesystem;
 constexpr std::string_view kPartsMagic = "belfry-backup 1\n";
 constexpr size_t kPartsBytesMax = 1 << 20;
 constexpr size_t kGroupStateBytesMax = size_t{16} << 30;
-// Of one write to the new store.
+// The approximate size of one write to the new store.
 constexpr size_t kRowsBytes = 8 << 20;
 
-// Nobody subscribes yet.
+// Ignores commits, because there are no subscribers during a restore.
 class NoListener final : public core::CommitListener {
  public:
   void OnCommits(std::vector<core::Commit>) override {}
 };
 
-// The folders of the stores, those of groups first; none: there is only store/db.
+// Returns the directories of the backup's stores, shards first. Empty if there is only store/db.
 StatusOr<std::set<std::string>> FindParts(const std::string& data_dir) {
   std::set<std::string> parts;
   const auto text = ReadWholeFile(data_dir + "/parts", kPartsBytesMax);
@@ -61,12 +61,12 @@ StatusOr<std::set<std::string>> FindParts(const std::string& data_dir) {
   return parts;
 }
 
-// `damage` gets what was left out.
+// Moves the logs of `from` to `to`. Describes the corrupt data that was skipped in `damage`.
 Status MoveLogs(TopicStore& from, TopicStore& to, std::vector<std::string>& damage) {
   std::map<std::string, core::TopicSettings, std::less<>> logs;
   PendingChanges sealed;
   from.ForEach([&](const Ref<const core::ReplayTopic>& log, const core::TopicSettings& settings) {
-    // A node may have an old log of a topic that a group keeps now. Nobody could read that one.
+    // A node may have a stale, unserved log of a topic that is now stored in a shard. Skip it.
     if (to.Find(log->name())) return;
     logs.emplace(log->name(), settings);
     sealed.Await([&](auto done) { return from.Seal(log->name(), std::move(done)); });
@@ -90,8 +90,8 @@ Status MoveLogs(TopicStore& from, TopicStore& to, std::vector<std::string>& dama
   return rows.empty() ? Status() : to.Import(rows, settings).status();
 }
 
-Status Gather(const std::string& data_dir, const std::set<std::string>& parts, const Clock& clock,
-              observability::Log& log, std::vector<std::string>& damage) {
+Status MergeStores(const std::string& data_dir, const std::set<std::string>& parts,
+                   const Clock& clock, observability::Log& log, std::vector<std::string>& damage) {
   NoListener listener;
   const auto open = [&](const std::string& folder) {
     return DiskLog::Open({.directory = folder, .ballast = 0}, listener, clock, log);
@@ -136,10 +136,10 @@ StatusOr<CheckedStore> CompleteRestore(const std::string& data_dir, const Clock&
   if (Status read = ReadSettingsFile(SettingsFilePath(data_dir), settings); !read.ok()) return read;
   std::vector<std::string> damage;
   if (!parts->empty()) {
-    Status made = Gather(data_dir, *parts, clock, log, damage);
+    Status made = MergeStores(data_dir, *parts, clock, log, damage);
     if (made.ok()) made = MarkRestored(data_dir);
     if (!made.ok()) return made;
-    // With its tip the store would look as if no message were missing.
+    // Delete the tip file too. With it, the store would look as if no message were missing.
     for (const char* const rest : {"nodes", "groups", "parts", "store/tip", "store/lock"}) {
       std::error_code ignored;
       fs::remove_all(fs::path(data_dir) / rest, ignored);

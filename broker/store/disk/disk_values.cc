@@ -17,7 +17,7 @@ using core::Offset;
 using Place = ValueChanges::Key::Place;
 using State = RecentValues::Topic::State;
 
-// Another thread has made the records, so they are not in this processor's cache.
+// Another thread has created the records, so they are not in this CPU's cache.
 constexpr size_t kRecordsAhead = 8;
 void Prefetch(const core::Record& record) {
   constexpr size_t kCacheLine = 64;
@@ -27,8 +27,8 @@ void Prefetch(const core::Record& record) {
   }
 }
 
-// Adds the requested values that are in rows. `keys`: those of the request that are not recent.
-// False: they are damaged.
+// Adds the requested entries that are in rows. `keys` are the requested keys that are not recent.
+// Returns false if a row is corrupt.
 bool ReadRows(RocksStore& store, const rocksdb::ReadOptions& options,
               std::span<const std::string_view> keys, ValueChunk& chunk) {
   const core::ReadRequest& request = chunk.request();
@@ -130,7 +130,7 @@ void ValueChanges::Write(const Topic& topic, rocksdb::WriteBatch& batch) {
   }
   if (changes.empty()) return;
   DeleteValueRows(store_, batch, topic.recent->log->id(), replaced);
-  // They are in order already, unless the write has several messages for a key.
+  // The changes are already in offset order, unless the write has several messages for a key.
   const auto offset = [](const RecentValues::Change& change) { return change.entry.offset; };
   if (!std::ranges::is_sorted(changes, {}, offset)) std::ranges::sort(changes, {}, offset);
   recent_.Record(topic.recent, changes, batch);
@@ -189,7 +189,7 @@ void DiskValues::Remove(Offset offset, const Ref<core::Record>& message) {
 }
 
 int64_t DiskValues::NextLeaseNumber() {
-  // The topic's time is stored with its end, moves with its log, and never goes back.
+  // The topic's timestamp is stored in its end row, moves with its log, and never decreases.
   return topic_.end.time_unix_us = std::max(topic_.end.time_unix_us + 1, wall_us_);
 }
 
@@ -253,7 +253,7 @@ DueValues FindDue(RocksStore& store, RecentValues& recent, int64_t from_us, int6
                   size_t most) {
   DueValues due;
   due.next_us = recent.ForEachDue(now_us, [&](const RecentValues::Topic& topic) {
-    // The topic's next store removes them. Here, they would crowd out those of other topics.
+    // The topic's new store removes these entries. Here they would crowd out other topics' entries.
     if (topic.log->handle->moved_away()) return true;
     for (const ValueTable::Entry& entry : topic.table.Expired(now_us, most - due.values.size())) {
       due.values.push_back(

@@ -36,7 +36,7 @@ std::string BytesOfNumbers(std::initializer_list<uint64_t> numbers) {
   return bytes;
 }
 
-// Never 0. Eras and epochs are stored, so this function is part of the store's format.
+// Never returns 0. Eras and epochs are stored, so this function is part of the store's format.
 uint64_t DerivedId(std::initializer_list<uint64_t> numbers) {
   return Fnv1a(BytesOfNumbers(numbers)) | 1;
 }
@@ -81,7 +81,7 @@ std::optional<ForgottenRows::Row> ForgottenRows::Decode(std::string_view key,
   BytesReader reader(*bytes);
   Row row = {.head = {reader.Take<uint64_t>(), reader.Take<uint64_t>()}};
   row.removed.last = {reader.Take<uint64_t>(), reader.Take<uint64_t>()};
-  // The rows of 0.4 end here, and the reader gives zeros.
+  // Rows written by release 0.4 end here, and the reader returns zeros for the other fields.
   row.removed.since = std::max(reader.Take<uint64_t>(), row.removed.last.commit);
   row.begin = reader.Take<uint64_t>();
   row.era = reader.Take<uint64_t>();
@@ -126,7 +126,7 @@ void ForgottenRows::Describe(const core::ReplayTopic& log, const Row& row,
   log.Continue({DerivedId({row.head.epoch, era}), row.head.offset}, row.head.offset, row.removed);
 }
 
-// ---- logs come and go
+// ---- forgetting and reviving logs
 
 bool ForgottenRows::Forget(rocksdb::WriteBatch& batch, const DiskTopic& topic) {
   const core::ReplayTopic& log = *topic.handle;
@@ -141,7 +141,7 @@ bool ForgottenRows::Forget(rocksdb::WriteBatch& batch, const DiskTopic& topic) {
   const ForgottenLogs::Cell lost = {
       {topic.end.commit, static_cast<uint64_t>(topic.end.time_unix_us)},
       std::max(log.removed().since, topic.end.commit)};
-  // Messages have bypassed a log that is not served.
+  // A log that is not served may have missed messages, so its row belongs to no era.
   const bool is_served = settings->replay != core::ReplayKind::kNone;
   unwritten.row = {.head = {log.epoch(), topic.end.head},
                    .begin = log.begin(),
@@ -259,7 +259,8 @@ TopicStore::Listed ForgottenRows::List(FilterView filter, std::optional<uint64_t
   std::vector<DiskTopics::Entry> logs;
   std::vector<std::pair<std::string, std::optional<Row>>> unwritten;
   ForgottenLogs::Cell cell;
-  // The rows as of before the logs were looked for: a new log is in the table before its row goes.
+  // Open the iterator before listing the logs. A new log enters the table before its row is
+  // deleted, so the listing finds at least one of the two.
   std::unique_ptr<rocksdb::Iterator> stored;
   {
     const MutexLock lock(mutex_);
@@ -287,7 +288,7 @@ TopicStore::Listed ForgottenRows::List(FilterView filter, std::optional<uint64_t
   }
   for (size_t i = 0; i < logs.size() && !rows.empty(); ++i) rows.erase(listed.logs[i]->name());
   for (const auto& [name, row] : rows) listed.logs.push_back(HandleOf(name, row, settings(name)));
-  // By name, so that a simulation repeats.
+  // Sort by name, so that simulations are deterministic.
   std::ranges::sort(listed.logs.begin() + static_cast<ptrdiff_t>(logs.size()), listed.logs.end(),
                     {}, [](const auto& log) { return std::string_view(log->name()); });
   return listed;

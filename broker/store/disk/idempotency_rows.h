@@ -25,14 +25,14 @@ class IdempotencyRows {
  public:
   explicit IdempotencyRows(RocksStore& store) : store_(store) {}
 
-  // Returns one entry for each key; equal keys share theirs. `now_us` is by the retention clock.
+  // Returns one entry per key; equal keys share an entry. `now_us` is by the retention clock.
   std::vector<IdempotencyEntry*> Load(uint64_t topic, std::span<const core::IdempotencyKey> keys,
                                       int64_t now_us);
   // Writes the keys of the last Load that PlanAppend has used, and returns their number.
   size_t Write(rocksdb::WriteBatch& batch);
 
  private:
-  // By the key of the row.
+  // Entries by row key.
   using Entries = std::unordered_map<std::string, IdempotencyEntry>;
 
   RocksStore& store_;

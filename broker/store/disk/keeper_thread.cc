@@ -12,7 +12,7 @@
 namespace belfry::store {
 namespace {
 
-constexpr auto kBetweenTurns = std::chrono::milliseconds(100);
+constexpr auto kTurnInterval = std::chrono::milliseconds(100);
 
 }  // namespace
 
@@ -39,7 +39,7 @@ void KeeperThread::Add(Keeper& keeper) {
 void KeeperThread::Remove(Keeper& keeper) {
   MutexLock lock(mutex_);
   std::erase(keepers_, &keeper);
-  while (at_work_ == &keeper) changed_.wait(lock);
+  while (running_keeper_ == &keeper) changed_.wait(lock);
 }
 
 void KeeperThread::Wake() {
@@ -53,7 +53,7 @@ void KeeperThread::Wake() {
 bool KeeperThread::Begin(Keeper* keeper) {
   MutexLock lock(mutex_);
   if (std::find(keepers_.begin(), keepers_.end(), keeper) == keepers_.end()) return false;
-  at_work_ = keeper;
+  running_keeper_ = keeper;
   return true;
 }
 
@@ -62,7 +62,7 @@ void KeeperThread::Run() {
     std::vector<Keeper*> keepers;
     {
       MutexLock lock(mutex_);
-      if (!woken_ && !ending_) changed_.wait_for(lock, kBetweenTurns);
+      if (!woken_ && !ending_) changed_.wait_for(lock, kTurnInterval);
       if (ending_) return;
       woken_ = false;
       keepers = keepers_;
@@ -72,7 +72,7 @@ void KeeperThread::Run() {
       keeper->Turn();
       {
         MutexLock lock(mutex_);
-        at_work_ = nullptr;
+        running_keeper_ = nullptr;
       }
       changed_.notify_all();
     }

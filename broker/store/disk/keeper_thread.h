@@ -46,7 +46,7 @@ class KeeperThread {
   Condition changed_;
   std::vector<Keeper*> keepers_ BELFRY_GUARDED_BY(mutex_);
   // The keeper whose turn is running, or null.
-  Keeper* at_work_ BELFRY_GUARDED_BY(mutex_) = nullptr;
+  Keeper* running_keeper_ BELFRY_GUARDED_BY(mutex_) = nullptr;
   bool woken_ BELFRY_GUARDED_BY(mutex_) = false;
   bool ending_ BELFRY_GUARDED_BY(mutex_) = false;
   std::thread thread_;

@@ -40,22 +40,22 @@ void PutRow(std::string& rows, Kind kind, std::string_view key, std::string_view
   rows += value;
 }
 
-// One log of those that came together.
+// The rows of one log within an import.
 struct Arrival {
   Ref<DiskTopic> topic{};
   TopicRow row{};
-  // Of the old store.
+  // The log's end row in the old store.
   EndRow end{};
   std::vector<StoredBatch> batches{};
-  // What has to be in the next one, or before.
+  // The next batch must start at or before this offset.
   Offset next = 0;
-  // The rest of its key, and its row.
+  // Each producer's row key without the topic prefix, and its row.
   std::vector<std::pair<std::string_view, ProducerRow>> producers{};
   std::vector<ValueTable::Entry> values{};
   bool whole = false;
 };
 
-Status Broken() {
+Status CorruptRows() {
   return DataLoss(
       "a log that is moving to this node is damaged, or was written by a newer release; it stays "
       "where it is");
@@ -70,24 +70,25 @@ class Import {
     BytesReader reader(rows);
     const auto format = reader.Take<uint32_t>();
     from_ = reader.Take<uint64_t>();
-    if (!reader.good() || format > kFormatVersion) return Broken();
+    if (!reader.good() || format > kFormatVersion) return CorruptRows();
     while (!reader.rest().empty()) {
       const auto kind = static_cast<Kind>(reader.Take<uint8_t>());
       const std::string_view key = reader.TakeBytes(reader.Take<uint16_t>());
       const std::string_view value = reader.TakeBytes(reader.Take<uint32_t>());
-      if (!reader.good()) return Broken();
+      if (!reader.good()) return CorruptRows();
       const Status taken = kind == Kind::kTopic ? Begin(key, value) : Take(kind, key, value);
       if (!taken.ok()) return taken;
     }
     return {};
   }
 
-  // Until it is stored.
+  // Writes the parsed rows, and blocks until they are durable.
   Status Write() {
     const bool any_whole = std::any_of(arrivals_.begin(), arrivals_.end(),
                                        [](const Arrival& arrival) { return arrival.whole; });
     if (any_whole) {
-      // Readers that have counted here until now have not seen them here.
+      // Advance the commit sequence with an empty write. Every existing checkpoint in this store is
+      // then below `commit_`, which shows that its reader has not seen these logs here.
       if (Status status = Await([](rocksdb::WriteBatch&) {}); !status.ok()) return status;
       commit_ = around_.writer.committed();
     }
@@ -95,7 +96,7 @@ class Import {
       for (Arrival& arrival : arrivals_) Put(arrival, batch);
     });
     if (!status.ok()) return status;
-    for (const Arrival& arrival : arrivals_) Show(arrival);
+    for (const Arrival& arrival : arrivals_) MakeVisible(arrival);
     return {};
   }
 
@@ -112,17 +113,17 @@ class Import {
 
   Status Begin(std::string_view key, std::string_view value) {
     std::optional<TopicRow> row = DecodeTopic(key, value);
-    if (!row) return Broken();
-    skips_ = false;
+    if (!row) return CorruptRows();
+    skips_topic_ = false;
     if (const Ref<DiskTopic> here = around_.topics.Find(row->name)) {
       if (here->handle->epoch() != row->epoch) {
         return FailedPrecondition(fmt::format(
             "topic {} has a log here and another at its previous location; delete one of them",
             row->name));
       }
-      // It came before, and the old store does not know that yet.
+      // The log has already arrived, but the old store does not know that yet.
       whole_.push_back({.name = row->name, .epoch = row->epoch, .next = here->handle->moved().end});
-      skips_ = true;
+      skips_topic_ = true;
       return {};
     }
     Ref<DiskTopic> topic = around_.arriving.Find(row->name);
@@ -148,17 +149,17 @@ class Import {
   }
 
   Status Take(Kind kind, std::string_view key, std::string_view value) {
-    if (skips_) return {};
-    if (arrivals_.empty()) return Broken();
+    if (skips_topic_) return {};
+    if (arrivals_.empty()) return CorruptRows();
     Arrival& arrival = arrivals_.back();
     if (kind == Kind::kEnd) {
       const std::optional<EndRow> end = DecodeEnd(key, value);
       arrival.end = end.value_or(EndRow());
-      return end ? Status() : Broken();
+      return end ? Status() : CorruptRows();
     }
     if (kind == Kind::kBatch) {
       const std::optional<StoredBatch> batch = DecodeBatch(key, value);
-      if (!batch || batch->head.base > arrival.next) return Broken();
+      if (!batch || batch->head.base > arrival.next) return CorruptRows();
       arrival.next = std::max(arrival.next, batch->head.end());
       arrival.batches.push_back(*batch);
       return {};
@@ -166,11 +167,11 @@ class Import {
     if (kind == Kind::kHole) {
       BytesReader end(value);
       arrival.next = std::max(arrival.next, end.Take<uint64_t>());
-      return end.good() ? Status() : Broken();
+      return end.good() ? Status() : CorruptRows();
     }
     if (kind == Kind::kProducer) {
       std::optional<ProducerRow> producer = DecodeProducer(key, value);
-      if (!producer) return Broken();
+      if (!producer) return CorruptRows();
       arrival.producers.emplace_back(key.substr(ProducerPrefix(0).size()), *std::move(producer));
       return {};
     }
@@ -179,7 +180,7 @@ class Import {
       wire::MessageView message;
       if (!row || key.size() < sizeof(uint64_t) ||
           !wire::MessageView::Parse(row->message, &message))
-        return Broken();
+        return CorruptRows();
       BytesReader offset(key.substr(key.size() - sizeof(uint64_t)));
       arrival.values.push_back(
           {.value = {.offset = offset.Take<uint64_t>(), .expires_us = row->expires_us},
@@ -188,13 +189,13 @@ class Import {
       return {};
     }
     arrival.whole = kind == Kind::kWhole && arrival.next == arrival.end.head;
-    if (!arrival.whole) return Broken();
+    if (!arrival.whole) return CorruptRows();
     whole_.push_back(
         {.name = arrival.row.name, .epoch = arrival.row.epoch, .next = arrival.end.head});
     return {};
   }
 
-  // On the writer's thread.
+  // Runs on the writer's thread.
   void Put(Arrival& arrival, rocksdb::WriteBatch& batch) {
     for (const Ref<DiskTopic>& topic : std::exchange(dropped_, {})) {
       DropArrivingRows(around_.store, topic->id(), batch);
@@ -237,7 +238,7 @@ class Import {
     }
     const std::string moved_key = MovedKey(id);
     batch.Put(around_.store.state(), moved_key, EncodeMoved(moved_key, moved));
-    // What retention has removed there is not missing here.
+    // Carry over the floor, so that messages removed by retention do not count as missing.
     topic.handle->RaiseFloor(std::min(arrival.row.floor, end.head), RemovedBefore(arrival));
     topic.floor_bytes = std::min(arrival.row.floor_bytes, end.bytes);
     PutTopicRow(around_.store, batch, topic, settings);
@@ -251,8 +252,8 @@ class Import {
     return {.last = {end.commit, static_cast<uint64_t>(end.time_unix_us)}, .since = end.commit};
   }
 
-  // Readers may have it from now on, if it is whole.
-  void Show(const Arrival& arrival) {
+  // Updates the in-memory state after the write. A complete log becomes visible to readers.
+  void MakeVisible(const Arrival& arrival) {
     for (const ValueTable::Entry& entry : arrival.values) {
       if (entry.value.expires_us != 0) around_.changed.Expire(entry.value.expires_us);
     }
@@ -272,14 +273,14 @@ class Import {
 
   const MovingAround& around_;
   const SettingsFor& settings_;
-  // The old store, and the commit sequence at which its logs are here.
+  // The old store's id, and the commit sequence at which its logs arrive in this store.
   uint64_t from_ = 0;
   uint64_t commit_ = 0;
   std::vector<Arrival> arrivals_;
   std::vector<Ref<DiskTopic>> dropped_;
   std::vector<MovingLog> whole_;
-  // The topic whose rows come now is here.
-  bool skips_ = false;
+  // True while the rows belong to a log that this store already has.
+  bool skips_topic_ = false;
 };
 
 }  // namespace
@@ -317,7 +318,7 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
                         .past = {topic.handle->past().begin(), topic.handle->past().end()}};
   const std::string topic_key = TopicKey(topic.id());
   PutRow(rows, Kind::kTopic, topic_key, EncodeTopic(topic_key, row));
-  // As of here: what is appended later comes the next time.
+  // Export up to the current end. Later appends follow in the next export.
   const std::string end_key = EndKey(topic.id());
   std::string end_row;
   const rocksdb::Status got =
@@ -336,7 +337,7 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
   const core::Moved& moved = topic.handle->moved();
   const auto put_batch = [&](const StoredBatch& batch) {
     BatchHead head = batch.head;
-    // To who counts in this store, it came with the move.
+    // For readers with a checkpoint in this store, the batch was committed when the log arrived.
     if (head.base < moved.end) head.commit = moved.commit;
     PutRow(rows, Kind::kBatch, BatchKey(topic.id(), head.base), EncodeBatch(head, batch.records));
     place.next = head.end();
@@ -352,7 +353,7 @@ Status ExportLog(const MovingAround& around, const DiskTopic& topic, size_t byte
       at->Next();
       continue;
     }
-    // An earlier restore has left the messages out.
+    // A hole is a range of corrupt messages that an earlier restore has skipped.
     const bool is_hole = at->status().ok() && (batch || !at->Valid()) && !topic.handle->dead() &&
                          topic.handle->floor() <= place.next;
     if (!is_hole && !place.skip_damaged) {

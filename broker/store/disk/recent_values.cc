@@ -16,12 +16,13 @@ namespace {
 using Change = RecentValues::Change;
 using State = RecentValues::Topic::State;
 
-// The journal is trimmed row by row.
+// Limits the size of a row, because the journal is trimmed row by row.
 constexpr size_t kRowBytesMax = 256 << 10;
-// The memory of a row and of a change, beside the messages. A row may be all that a table has.
+// The memory overhead per row and per change. A row's overhead covers its table, which may have no
+// other row.
 constexpr size_t kRowOverhead = 512;
 constexpr size_t kChangeOverhead = 32;
-// How many obsolete rows a write deletes, beside one for each row that it adds.
+// How many obsolete rows a write deletes, in addition to one for each row that it adds.
 constexpr size_t kObsoleteRowsMax = 16;
 
 size_t BytesOf(std::span<const Change> changes) {
@@ -111,7 +112,7 @@ void RecentValues::Update(Topic& topic) {
   }
 }
 
-// ---- a write
+// ---- writing
 
 std::shared_ptr<RecentValues::Topic> RecentValues::Open(const Ref<DiskTopic>& log) {
   MutexLock lock(mutex_);

@@ -10,7 +10,7 @@
 namespace belfry::store {
 namespace {
 
-// Less is no jump: the two clocks are read one after the other.
+// A smaller difference is not a clock jump, because the two clocks are read one after the other.
 constexpr int64_t kSlackMicros = 100'000;
 constexpr int64_t kRaisedRunMicros = 60'000'000;
 constexpr size_t kRunsMax = 256;
@@ -40,7 +40,7 @@ StorageTimes::StorageTimes(const Clock& clock, Kept kept, uint64_t last_commit)
   if (last_commit == 0) return;
   const int64_t now = clock_.NowMicros();
   ahead_us_ = clock.WallUnixMicros() - now;
-  // What is there is no younger than this, whatever its time says.
+  // Existing batches count as stored no later than now, whatever their timestamps say.
   if (runs_.empty()) Begin({.commit = last_commit + 1, .began_us = now, .ahead_us = ahead_us_});
   raised_ = true;
 }
@@ -50,7 +50,7 @@ std::string StorageTimes::Encode() {
   const auto put = [&](int64_t time) { PutNumber(row, static_cast<uint64_t>(time)); };
   const RetentionClock::Kept clock = clock_.Keep();
   MutexLock lock(mutex_);
-  // Also if nothing is stored for long: what has a raised time gets old by this.
+  // End the run even if nothing is being stored, so that batches with raised timestamps still age.
   if (raised_ && clock.now_us - runs_.back().began_us >= kRaisedRunMicros) {
     Begin({.commit = last_commit_ + 1, .began_us = clock.now_us, .ahead_us = ahead_us_});
   }
@@ -82,7 +82,7 @@ void StorageTimes::Begin(const Run& run) {
   raised_ = false;
   runs_.push_back(run);
   if (runs_.size() <= kRunsMax) return;
-  // Two neighbours become one: those that span least for their age.
+  // Merge the two adjacent runs whose span is the smallest relative to their age.
   size_t best = 0;
   double least = 1;
   for (size_t i = 0; i + 2 < runs_.size(); ++i) {
@@ -93,7 +93,7 @@ void StorageTimes::Begin(const Run& run) {
       best = i;
     }
   }
-  // With the smaller difference neither gets older.
+  // Keep the smaller clock difference, so that no batch counts as older than it is.
   runs_[best].ahead_us = std::min(runs_[best].ahead_us, runs_[best + 1].ahead_us);
   runs_.erase(runs_.begin() + static_cast<std::ptrdiff_t>(best) + 1);
 }
@@ -105,7 +105,7 @@ int64_t StorageTimes::StoredAt(uint64_t commit, int64_t stamped_us) const {
       std::upper_bound(runs_.begin(), runs_.end(), commit,
                        [](uint64_t wanted, const Run& run) { return wanted < run.commit; });
   const int64_t latest = next == runs_.end() ? now : next->began_us;
-  // A release that did not note it has stored it.
+  // The batch was stored by a release that recorded no runs.
   if (next == runs_.begin()) return std::min(stamped_us, latest);
   const Run& run = *std::prev(next);
   return std::clamp(stamped_us - run.ahead_us, std::min(run.began_us, latest), latest);

@@ -11,7 +11,7 @@ namespace {
 
 using core::Offset;
 
-// A merge may take tables away while they are opened.
+// A compaction may delete table files while DamagedScan opens them.
 constexpr int kAttemptsMax = 10;
 
 }  // namespace
@@ -22,11 +22,11 @@ TopicScan::TopicScan(RocksStore* store, std::unique_ptr<rocksdb::SstFileReader> 
       table_(std::move(table)),
       topic_(topic),
       first_(BatchKey(topic.id(), 0)),
-      behind_(BatchKey(topic.id() + 1, 0)),
+      limit_(BatchKey(topic.id() + 1, 0)),
       lower_(SliceOf(first_)),
-      upper_(SliceOf(behind_)) {
+      upper_(SliceOf(limit_)) {
   options_.verify_checksums = true;
-  // History is read once; the cache is for what is read again.
+  // History is usually read once, so keep it out of the block cache.
   options_.fill_cache = false;
   options_.iterate_lower_bound = &lower_;
   options_.iterate_upper_bound = &upper_;
@@ -50,7 +50,7 @@ void TopicScan::Open() {
 }
 
 void TopicScan::Seek(Offset offset) {
-  // An iterator that has met damage may stay at it.
+  // An iterator that has hit corruption may keep its error, so replace it.
   if (is_damaged()) Open();
   at_->Seek(BatchKey(topic_.id(), offset));
 }
@@ -70,8 +70,8 @@ std::optional<StoredBatch> TopicScan::Find(Offset offset) {
   if (at_->Valid() && ViewOf(at_->key()) == key) return Current(offset);
   if (!is_damaged()) at_->SeekForPrev(key);
   if (!is_damaged()) return Current(offset);
-  // RocksDB looks into the blocks around a batch, too, when it looks for it from behind. So begin
-  // before the batch, further and further.
+  // A backward seek also reads the blocks around the batch, which may be corrupt. Search forward
+  // instead, from exponentially earlier offsets.
   for (Offset back = 1;; back *= 2) {
     const Offset start = offset - std::min(back, offset);
     Offset base = NextWhole(start, offset + 1);
@@ -88,7 +88,7 @@ std::optional<StoredBatch> TopicScan::Next(Offset offset) {
   return Current(offset);
 }
 
-Offset TopicScan::BehindDamage(Offset from, Offset to) {
+Offset TopicScan::FirstOffsetAfterDamage(Offset from, Offset to) {
   // The error names the file and the block.
   const std::string damage = problem();
   Offset bad = from;
@@ -105,7 +105,7 @@ Offset TopicScan::NextWhole(Offset from, Offset to) {
   while (from < to) {
     Seek(from);
     if (is_damaged()) {
-      from = BehindDamage(from, to);
+      from = FirstOffsetAfterDamage(from, to);
       continue;
     }
     uint64_t topic = 0;
@@ -127,16 +127,16 @@ DamagedScan::DamagedScan(RocksStore& store, const DiskTopic& topic) {
 
 bool DamagedScan::OpenAll(RocksStore& store, const DiskTopic& topic) {
   parts_.clear();
-  // Before the list of tables: what is written to one meanwhile is then in both.
+  // Open the memtables before listing the table files, so that a concurrent flush hides no batch.
   parts_.push_back(std::make_unique<TopicScan>(store, topic, 0, TopicScan::Part::kMemory));
   const std::string first = BatchKey(topic.id(), 0);
-  const std::string behind = BatchKey(topic.id() + 1, 0);
+  const std::string limit = BatchKey(topic.id() + 1, 0);
   const rocksdb::Options options = store.db().GetOptions(store.batches());
   rocksdb::ColumnFamilyMetaData family;
   store.db().GetColumnFamilyMetaData(store.batches(), &family);
   for (const rocksdb::LevelMetaData& level : family.levels) {
     for (const rocksdb::SstFileMetaData& file : level.files) {
-      if (file.largestkey < first || file.smallestkey >= behind) continue;
+      if (file.largestkey < first || file.smallestkey >= limit) continue;
       auto table = std::make_unique<rocksdb::SstFileReader>(options);
       const rocksdb::Status opened = table->Open(file.directory + "/" + file.relative_filename);
       if (opened.IsPathNotFound()) return false;

@@ -60,14 +60,14 @@ class TopicScan {
   std::optional<StoredBatch> Current(core::Offset offset) const;
   bool is_damaged() const { return !at_->Valid() && !at_->status().ok(); }
   // Returns the first offset after the corrupt block that the last Seek, to `from`, has hit.
-  core::Offset BehindDamage(core::Offset from, core::Offset to);
+  core::Offset FirstOffsetAfterDamage(core::Offset from, core::Offset to);
 
   RocksStore* const store_;
   const std::unique_ptr<rocksdb::SstFileReader> table_;
   const DiskTopic& topic_;
   const std::string first_;
-  const std::string behind_;
-  // The iterator's bounds, which point into first_ and behind_.
+  const std::string limit_;
+  // The iterator's bounds, which point into first_ and limit_.
   const rocksdb::Slice lower_;
   const rocksdb::Slice upper_;
   rocksdb::ReadOptions options_;

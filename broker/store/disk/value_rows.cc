@@ -12,9 +12,9 @@ namespace {
 
 using core::Offset;
 
-// Several rows, read at once. RocksDB then searches each table and each block only once.
+// Reads several rows at once, so that RocksDB searches each table and each block only once.
 struct Rows {
-  // `sorted_keys`: each once.
+  // `sorted_keys` must have no duplicates.
   Rows(RocksStore& store, const rocksdb::ReadOptions& options, std::vector<std::string> sorted_keys)
       : keys(std::move(sorted_keys)), values(keys.size()), statuses(keys.size()) {
     const std::vector<rocksdb::Slice> slices(keys.begin(), keys.end());
@@ -35,7 +35,7 @@ std::string HeldKey(uint64_t topic) { return DueKeyOf(topic, {.expires_us = Late
 
 }  // namespace
 
-// ---- writing: RocksDB takes rows much faster in their order
+// ---- writing: RocksDB inserts rows much faster in key order
 
 void PutValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t topic,
                   std::span<const ValueTable::Entry> values) {
@@ -73,7 +73,7 @@ void DropValueRows(RowEraser& rows, uint64_t topic) {
   rows.Erase(store.state(), JournalKey(topic, 0), JournalKey(topic + 1, 0));
   rows.Erase(store.state(), ValueKey(topic, 0), ValueKey(topic + 1, 0));
   rows.Erase(store.state(), PlaceKey(topic, ""), PlaceKey(topic + 1, ""));
-  // Other rows of expiry go when their time has come.
+  // The other due rows are deleted when they expire.
   rows.Erase(store.state(), HeldKey(topic), HeldKey(topic + 1));
 }
 
@@ -141,8 +141,8 @@ bool GetValueRows(RocksStore& store, const rocksdb::ReadOptions& options, uint64
 }
 
 std::optional<double> MeanValueRowBytes(RocksStore& store, uint64_t topic, Offset end) {
-  // The sample has some rows from each of several ranges of offsets. A topic with fewer rows than
-  // one range may yield is read completely.
+  // Sample some rows from each of several offset ranges. A topic whose rows fit in one range's
+  // sample is read completely.
   constexpr uint64_t kRanges = 16;
   constexpr uint64_t kRowsPerRange = 64;
   constexpr uint64_t kBytesPerRange = 256 << 10;
@@ -195,7 +195,7 @@ void FindDueRows(RocksStore& store, int64_t from_us, int64_t now_us, size_t most
     if (!key) break;
     due.next_us = std::min(due.next_us, key->expires_us);
     if (key->expires_us > now_us || most == 0) break;
-    // A row that is damaged names no key, and is dropped with its value.
+    // A corrupt due row yields an empty key, and is deleted once its value row is gone.
     const auto value = Unseal(row, ViewOf(at->value()));
     due.values.push_back({.topic = key->topic,
                           .offset = key->offset,

@@ -17,11 +17,11 @@ namespace {
 using core::Offset;
 
 constexpr Duration kSweepEvery = std::chrono::milliseconds(200);
-// Longer times between two sweeps do not count: this node stood still, and may have missed news.
+// Caps the time counted between two sweeps, because a stalled node may have missed updates.
 constexpr Duration kElapsedMax = std::chrono::seconds(1);
-// So long after this node has lost a link, the node at its other end may still tell its clients
-// that it reaches the leaders.
-constexpr Duration kCutUnnoticed = std::chrono::seconds(2);
+// For this long after a link breaks, the node at its other end may still tell its clients that it
+// can reach the leaders.
+constexpr Duration kPartitionDetectionTime = std::chrono::seconds(2);
 
 struct HeldValue {
   Offset offset = 0;
@@ -29,11 +29,11 @@ struct HeldValue {
   core::Hold hold;
 };
 
-// Calls visit(std::vector<HeldValue>) for each part of the topic's values; a value is there once
-// for each of its holders.
+// Calls visit(std::vector<HeldValue>) for each chunk of the topic's entries. An ephemeral key
+// appears once for each of its holders.
 template <class Visit>
 ErrorCode ForEachHeld(const HolderWatch::Topic& topic, Visit&& visit) {
-  // To the end of the log as it is then: a value that changes meanwhile moves there.
+  // Reread the head each time, because an entry that changes meanwhile moves to the end of the log.
   for (Offset next = 0; next < topic->head();) {
     const auto read = std::make_shared<std::promise<core::ReadAnswer>>();
     topic->log().Read({.topic = topic, .from = next, .values = true},
@@ -95,7 +95,7 @@ void HolderWatch::Run() {
   }
 }
 
-// ---- who holds what
+// ---- tracking holders
 
 void HolderWatch::Note(const core::Hold& hold, const Topic& topic, Offset offset) {
   MutexLock lock(mutex_);
@@ -106,10 +106,10 @@ void HolderWatch::Note(const core::Hold& hold, const Topic& topic, Offset offset
   }
   Holder& holder = found->second;
   holder.seen = true;
-  if (!core::Mutated(core::Mutant::kHolderStaysGone)) holder.state = Holder::State::kThere;
+  if (!core::Mutated(core::Mutant::kHolderStaysGone)) holder.state = Holder::State::kPresent;
   holder.topics[topic.get()] = {topic, offset};
   if (holder.topics.size() < holder.prune_at) return;
-  // A server that runs for months has been in many rooms that are empty by now.
+  // Prune deleted and empty topics, because a long-running holder may have written to many.
   std::erase_if(holder.topics, [](const auto& entry) {
     const auto& [log, last] = entry.second;
     return log->dead() || (log->head() > last && log->values() == 0);
@@ -133,7 +133,7 @@ void HolderWatch::FindHolders(const Topic& topic) {
                            .try_emplace(std::string(hold.text),
                                         Holder{std::string(hold.holder), hold.leave_after})
                            .first->second;
-      // Note may know of a later value.
+      // Note() may already have recorded a later offset.
       HeldIn& in = holder.topics[topic.get()];
       in = {topic, std::max(in.offset, value.offset)};
     }
@@ -145,19 +145,19 @@ uint64_t HolderWatch::holders() const {
   return holders_.size();
 }
 
-// ---- who is gone
+// ---- detecting absent holders
 
 void HolderWatch::Observe(Holder& holder, Duration elapsed) const {
   using State = Holder::State;
   const core::InterestTable::Subscribers subscribers = interest_.SubscribersOf(holder.name);
   if (subscribers.active != 0) {
-    holder.state = State::kThere;
+    holder.state = State::kPresent;
     holder.seen = true;
     holder.stale_sessions = subscribers.away;
     return;
   }
   const bool may_be_away = !holder.seen || subscribers.away > holder.stale_sessions;
-  if (holder.state == State::kThere) {
+  if (holder.state == State::kPresent) {
     holder.state = may_be_away ? State::kUnreachable : State::kAbsent;
     holder.absent_since = swept_;
     holder.absent_for = Duration(0);
@@ -165,14 +165,15 @@ void HolderWatch::Observe(Holder& holder, Duration elapsed) const {
     return;
   }
   holder.absent_for += elapsed;
-  // Its node is back, and says that the holder has left it. It may have done so just now.
+  // The holder's node is back and reports it absent. The holder may have only just left, so restart
+  // the timer.
   if (holder.state == State::kUnreachable && !may_be_away && holder.absent_for < failover_) {
     holder.state = State::kAbsent;
     holder.absent_for = Duration(0);
   }
   const Instant broke_at = interest_.link_broke_at();
   if (holder.state == State::kAbsent && broke_at != Instant() &&
-      broke_at + kCutUnnoticed >= holder.absent_since) {
+      broke_at + kPartitionDetectionTime >= holder.absent_since) {
     holder.state = State::kMayBeStranded;
     holder.absent_for = std::min(holder.absent_for, swept_ - std::min(broke_at, swept_));
   }
@@ -214,7 +215,8 @@ void HolderWatch::Release(const Topic& topic, const Gone& gone) {
   const ErrorCode error = ForEachHeld(topic, [&](const std::vector<HeldValue>& values) {
     core::Append releases{.topic = topic, .removes_values = true};
     {
-      // After the read: a holder that has written what was read is not gone.
+      // Check the state after the read, because a holder that has just written an entry is not
+      // gone.
       MutexLock lock(mutex_);
       for (const HeldValue& value : values) {
         if (!gone.contains(value.hold.text)) continue;
@@ -237,8 +239,8 @@ void HolderWatch::Release(const Topic& topic, const Gone& gone) {
     releases.sequences = {{.first = 1, .count = static_cast<uint32_t>(releases.records.size())}};
     topic->log().Append(std::move(releases));
   });
-  // The next sweep checks that the releases were stored. After an error the log has ended or is
-  // another node's, which watches its holders; or its values cannot be read, now or later.
+  // The next sweep checks that the releases were stored. An error means that the log is deleted,
+  // has another leader that watches its holders, or has entries that are permanently unreadable.
   MutexLock lock(mutex_);
   for (const std::string& hold : error == ErrorCode::kNone ? without_values : gone) {
     Holder& holder = holders_.find(hold)->second;

@@ -71,7 +71,7 @@ class HolderWatch {
   };
   struct Holder {
     enum class State : uint8_t {
-      kThere,
+      kPresent,
       kAbsent,
       // The holder may be on a node that is unavailable.
       kUnreachable,
@@ -83,11 +83,11 @@ class HolderWatch {
     };
     std::string name;
     Duration leave_after{0};
-    State state = State::kThere;
+    State state = State::kPresent;
     // False if only the holder's keys are known, so it may be on a node unknown to this one.
     bool seen = false;
-    // The holder's sessions on unavailable nodes when it was last active elsewhere. These are
-    // stale.
+    // The number of sessions that the holder had on unavailable nodes when it was last active
+    // elsewhere. Those sessions are stale.
     uint32_t stale_sessions = 0;
     Instant absent_since{};
     Duration absent_for{0};

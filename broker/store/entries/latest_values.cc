@@ -33,10 +33,11 @@ std::optional<std::string_view> HeaderOf(const wire::MessageView& message, std::
   return value;
 }
 
-// `message` without what it has asked for, and with the `decided` headers. Published again, as by a
-// restore, it is stored as it is. The time is that of `request`.
-Ref<Record> Decided(const wire::MessageView& message, std::string_view payload,
-                    const Record& request, wire::HeaderBlock decided = {}) {
+// Returns the record to store: `message` with the `decided` headers instead of those that request
+// an operation. If that record is published again, as by a restore, it is stored unchanged. The
+// timestamp comes from `request`.
+Ref<Record> RewrittenRecord(const wire::MessageView& message, std::string_view payload,
+                            const Record& request, wire::HeaderBlock decided = {}) {
   message.headers.ForEach([&](const wire::HeaderView& header) {
     const bool asks = core::ChangesValue(header.key) && header.key != kValueTtlHeader;
     if (!asks) decided.Add(header.key, header.value);
@@ -53,7 +54,7 @@ Ref<Record> Decided(const wire::MessageView& message, std::string_view payload,
 
 AppendPart LatestValues::Take(Ref<Record>& record, Offset offset) {
   const wire::MessageView message = ViewOf(record->bytes());
-  // Checked at ingress; a node of another release may have let something else through.
+  // Ingress validates the headers, but a node of another release may have accepted invalid ones.
   const core::ValueChange change =
       core::ValueChange::Of(message.headers).value_or(core::ValueChange());
   const std::optional<Value> before = Find(message.key);
@@ -66,7 +67,7 @@ AppendPart LatestValues::Take(Ref<Record>& record, Offset offset) {
                              .base = has_value ? before->offset : core::kNoOffset};
   if (change.if_absent && has_value) return failed;
   if (change.if_value) {
-    // One that has expired may still be removed.
+    // An expired entry still matches the condition of a removal.
     const bool is_there = before && (has_value || removes) &&
                           *change.if_value == core::Position{handle_->epoch(), before->offset};
     if (!is_there) return failed;
@@ -91,10 +92,10 @@ AppendPart LatestValues::Take(Ref<Record>& record, Offset offset) {
       sum = *number;
     }
     if (__builtin_add_overflow(sum, *change.add, &sum)) return {.error = ErrorCode::kNotANumber};
-    record = Decided(message, fmt::format("{}", sum), *record);
+    record = RewrittenRecord(message, fmt::format("{}", sum), *record);
     done.sum = sum;
   } else if (change.conditional) {
-    record = Decided(message, message.payload, *record);
+    record = RewrittenRecord(message, message.payload, *record);
   }
   if (removes) {
     const bool ignored = has_value && core::Mutated(core::Mutant::kRemovalIgnored);
@@ -133,7 +134,7 @@ AppendPart LatestValues::TakeHold(const core::ValueChange& change, const Value* 
       if (!next.empty()) decided.Add(kNextHeader, next);
     }
     const wire::MessageView& rest = others.empty() ? request : stored;
-    record = Decided(rest, rest.payload, *record, std::move(decided));
+    record = RewrittenRecord(rest, rest.payload, *record, std::move(decided));
     return {};
   }
   const std::optional<std::string_view> lease = HeaderOf(stored, kLeaseHeader);
@@ -157,7 +158,7 @@ AppendPart LatestValues::TakeHold(const core::ValueChange& change, const Value* 
   const bool is_current = holds && change.renews && change.renews->epoch == handle_->epoch() &&
                           change.renews->offset <= before->offset;
   const wire::MessageView& data = is_current ? stored : request;
-  record = Decided(data, data.payload, *record, std::move(decided));
+  record = RewrittenRecord(data, data.payload, *record, std::move(decided));
   return done;
 }
 

@@ -28,7 +28,7 @@ class ValueSizes {
     recent_ = static_cast<uint32_t>(count);
     recent_bytes_ = bytes;
   }
-  // `values`: the number of all entries.
+  // Updates the number of rows from `values`, the total number of entries.
   void Count(uint64_t values) {
     const auto rows = static_cast<uint32_t>(values > recent_ ? values - recent_ : 0);
     const uint32_t before = rows_;
@@ -50,7 +50,7 @@ class ValueSizes {
   std::atomic<double> mean_{0};
   uint32_t recent_ = 0;
   std::atomic<uint32_t> rows_{0};
-  // Rows of unknown size that have come or gone since the last sample.
+  // The number of rows of unknown size that were added or removed since the last sample.
   std::atomic<uint32_t> unsampled_{0};
 };
 

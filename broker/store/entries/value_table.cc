@@ -16,22 +16,22 @@ namespace {
 
 using core::Offset;
 
-// A search for an offset walks through one segment. Header::position has to hold this size.
+// A lookup by offset scans one segment. This size must fit in Header::position.
 constexpr size_t kSegmentBytesMax = 32 << 10;
 // How many keys are prefetched at a time.
-constexpr size_t kTogether = 16;
+constexpr size_t kPrefetchBatch = 16;
 
 struct Layout {
   uint32_t key_at = 0;
   uint32_t message_size = 0;
 };
-// Enough for the Layout of most messages.
+// The width of Header's layout fields, which is enough for most messages.
 constexpr int kSmallBits = 14;
 
 }  // namespace
 
 struct [[gnu::packed]] ValueTable::Header {
-  // From the beginning of the segment: in bytes, and in offsets.
+  // The entry's distance from the start of its segment, in bytes and in offsets.
   uint16_t position = 0;
   uint16_t distance = 0;
   uint16_t key_size = 0;
@@ -39,11 +39,11 @@ struct [[gnu::packed]] ValueTable::Header {
   uint32_t key_at : kSmallBits = 0;
   uint32_t message_size : kSmallBits = 0;
   bool is_hole : 1 = false;
-  // The time follows the header.
+  // If set, the expiry time follows the header.
   bool expires : 1 = false;
-  // The Layout stands before the message.
+  // If set, a Layout precedes the message.
   bool is_large : 1 = false;
-  // The message is stored without ValueTable::topic_field_.
+  // If set, the message is stored without ValueTable::topic_field_.
   bool shortened : 1 = false;
 
   const char* begin() const { return reinterpret_cast<const char*>(this); }
@@ -70,7 +70,7 @@ struct [[gnu::packed]] ValueTable::Header {
     return time;
   }
 
-  // Calls visit(const Header&) for the values of a segment, until that returns false.
+  // Calls visit(const Header&) for each live entry of a segment, until `visit` returns false.
   template <class Visit>
   static bool ForEach(const Segment& segment, const Visit& visit) {
     for (size_t at = sizeof(Offset); at < segment.bytes.size();) {
@@ -133,16 +133,16 @@ void ValueTable::Prefetch(size_t begin, std::span<size_t> hashes, const KeyOf& k
 
 void ValueTable::PrefetchAhead(size_t step, size_t count,
                                absl::FunctionRef<std::string_view(size_t step)> key_of) const {
-  if (step % kTogether != 0) return;
-  std::array<size_t, kTogether> hashes{};
-  Prefetch(step, std::span(hashes).first(std::min(kTogether, count - step)), key_of);
+  if (step % kPrefetchBatch != 0) return;
+  std::array<size_t, kPrefetchBatch> hashes{};
+  Prefetch(step, std::span(hashes).first(std::min(kPrefetchBatch, count - step)), key_of);
 }
 
 template <class Keys, class Visit>
 void ValueTable::FindHeaders(const Keys& keys, const Visit& visit) const {
-  std::array<size_t, kTogether> hashes{};
-  for (size_t begin = 0; begin < keys.size(); begin += kTogether) {
-    const size_t count = std::min(kTogether, keys.size() - begin);
+  std::array<size_t, kPrefetchBatch> hashes{};
+  for (size_t begin = 0; begin < keys.size(); begin += kPrefetchBatch) {
+    const size_t count = std::min(kPrefetchBatch, keys.size() - begin);
     Prefetch(begin, std::span(hashes).first(count),
              [&](size_t index) { return std::string_view(keys[index]); });
     for (size_t i = 0; i < count; ++i) {
@@ -290,7 +290,7 @@ ValueTable::Segments::iterator ValueTable::SegmentFor(Offset offset, size_t size
     }
     PackIfSparse(last->first);
   }
-  // A small table has no room to spare: there may be a hundred thousand of them.
+  // A small table reserves little spare capacity, because there may be a hundred thousand tables.
   const size_t room = std::max(size, std::min(bytes_ / 8, kSegmentBytesMax));
   return segments_.emplace_hint(segments_.end(), offset, NewSegment(offset, room));
 }

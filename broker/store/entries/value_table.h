@@ -124,7 +124,7 @@ class ValueTable {
     bool operator()(Slot one, Slot other) const;
   };
 
-  // Prefetches the slots of up to kTogether keys, and then their entries. Fills in `hashes`.
+  // Prefetches the slots of up to kPrefetchBatch keys, and then their entries. Fills in `hashes`.
   template <class KeyOf>
   void Prefetch(size_t begin, std::span<size_t> hashes, const KeyOf& key_of) const;
   // Calls visit(size_t index, const Header&).

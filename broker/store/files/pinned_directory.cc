@@ -23,8 +23,8 @@ struct Pins {
   std::function<void()> check;
 };
 
-// Never destroyed, because stores of static objects may close later.
-Pins& PinsOfProcess() {
+// The registry is never destroyed, because stores in static objects may close later.
+Pins& ProcessPins() {
   static Pins& pins = *new Pins();
   return pins;
 }
@@ -38,21 +38,21 @@ PinnedDirectory::PinnedDirectory(std::string name)
   if (fd_ < 0 || fstat(fd_, &identity_) != 0) return;
   const std::string pinned = std::string(kDescriptorPaths) + std::to_string(fd_);
   if (access(pinned.c_str(), F_OK) == 0) path_ = pinned;
-  Pins& pins = PinsOfProcess();
+  Pins& pins = ProcessPins();
   const MutexLock lock(pins.mutex);
   pins.by_fd[fd_] = this;
 }
 
 PinnedDirectory::~PinnedDirectory() {
   if (fd_ < 0) return;
-  Pins& pins = PinsOfProcess();
+  Pins& pins = ProcessPins();
   const MutexLock lock(pins.mutex);
   pins.by_fd.erase(fd_);
   close(fd_);
 }
 
 std::optional<std::string> PinnedDirectory::FindReplaced() {
-  Pins& pins = PinsOfProcess();
+  Pins& pins = ProcessPins();
   const MutexLock lock(pins.mutex);
   for (const auto& [fd, directory] : pins.by_fd) {
     if (IsReplaced(directory->name_, directory->identity_)) return directory->name_;
@@ -61,7 +61,7 @@ std::optional<std::string> PinnedDirectory::FindReplaced() {
 }
 
 std::string PinnedDirectory::WithNames(std::string text) {
-  Pins& pins = PinsOfProcess();
+  Pins& pins = ProcessPins();
   for (size_t at = text.find(kDescriptorPaths); at != std::string::npos;
        at = text.find(kDescriptorPaths, at + 1)) {
     int fd = -1;
@@ -83,9 +83,9 @@ bool IsReplaced(const std::string& path, const struct stat& opened) {
 }
 
 void CheckPaths() {
-  if (const auto& check = PinsOfProcess().check) check();
+  if (const auto& check = ProcessPins().check) check();
 }
 
-void SetPathCheck(std::function<void()> check) { PinsOfProcess().check = std::move(check); }
+void SetPathCheck(std::function<void()> check) { ProcessPins().check = std::move(check); }
 
 }  // namespace belfry::store

@@ -24,7 +24,7 @@ class PinnedDirectory {
 
   const std::string& path() const { return path_; }
 
-  // Returns the name of a pinned directory of this process that its name no longer leads to.
+  // Returns the name of any pinned directory of this process that was moved, deleted or replaced.
   static std::optional<std::string> FindReplaced();
   // Replaces pinned paths in an error message by the names that operators know.
   static std::string WithNames(std::string text);
@@ -36,12 +36,13 @@ class PinnedDirectory {
   struct stat identity_ {};
 };
 
-// Whether `path` leads to nothing, or to another file than `opened`. False if the disk cannot tell.
+// Returns true if `path` is missing or names a file other than `opened`. Returns false if stat
+// fails for another reason.
 bool IsReplaced(const std::string& path, const struct stat& opened);
 
-// Runs the process's check, if it has one, which does not return if a directory was replaced.
+// Runs the process's path check, if any. The check does not return if a directory was replaced.
 void CheckPaths();
-// Call it while no store is open.
+// Sets the check that CheckPaths runs. Call while no store is open.
 void SetPathCheck(std::function<void()> check);
 
 }  // namespace belfry::store

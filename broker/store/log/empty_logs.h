@@ -30,7 +30,7 @@ namespace belfry::store {
 struct EmptyLogOptions {
   // Maximum number of empty logs to keep.
   size_t kept = std::numeric_limits<size_t>::max();
-  // Must outlive the store. Null means that no log has subscribers.
+  // The table must outlive the store. Null means that no log has subscribers.
   const core::InterestTable* interest = nullptr;
 };
 
@@ -48,24 +48,24 @@ class EmptyLogs {
   std::vector<Ref<Topic>> Step(Duration now) {
     if (now - stepped_ < std::chrono::seconds(1)) return {};
     stepped_ = now;
-    std::vector<Ref<Topic>> ripe = std::exchange(idle_, {});
-    std::erase_if(ripe, [this](const Ref<Topic>& topic) {
-      if (topic->handle->idle() && !IsRead(*topic)) return false;
+    std::vector<Ref<Topic>> to_forget = std::exchange(idle_, {});
+    std::erase_if(to_forget, [this](const Ref<Topic>& topic) {
+      if (topic->handle->idle() && !HasSubscribers(*topic)) return false;
       topic->handle->SetIdle(false);
       AddIfEmpty(topic);
       return true;
     });
-    Take(read_, std::min(read_.size(), kReadPerStep));
+    Take(subscribed_, std::min(subscribed_.size(), kSubscribedPerStep));
     Take(empty_, std::min(empty_.size() - std::min(empty_.size(), options_.kept), kPerStep));
-    return ripe;
+    return to_forget;
   }
 
  private:
   static constexpr size_t kPerStep = 10'000;
-  static constexpr size_t kReadPerStep = 500;
+  static constexpr size_t kSubscribedPerStep = 500;
 
   static bool IsEmpty(const Topic& topic) { return !topic.handle->dead() && topic.handle->empty(); }
-  bool IsRead(const Topic& topic) const {
+  bool HasSubscribers(const Topic& topic) const {
     if (options_.interest == nullptr) return false;
     const auto subscribers = options_.interest->SubscribersOf(topic.handle->name());
     return subscribers.active != 0 || subscribers.away != 0;
@@ -75,9 +75,9 @@ class EmptyLogs {
       Ref<Topic> topic = std::move(queue.front());
       queue.pop_front();
       const bool is_empty = IsEmpty(*topic);
-      topic->is_listed_empty = is_empty && IsRead(*topic);
+      topic->is_listed_empty = is_empty && HasSubscribers(*topic);
       if (topic->is_listed_empty) {
-        read_.push_back(std::move(topic));
+        subscribed_.push_back(std::move(topic));
       } else if (is_empty) {
         topic->handle->SetIdle(true);
         idle_.push_back(std::move(topic));
@@ -89,7 +89,7 @@ class EmptyLogs {
   Duration stepped_{0};
   std::deque<Ref<Topic>> empty_;
   // Empty logs that are kept because they have subscribers.
-  std::deque<Ref<Topic>> read_;
+  std::deque<Ref<Topic>> subscribed_;
   std::vector<Ref<Topic>> idle_;
 };
 

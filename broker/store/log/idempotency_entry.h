@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a log remembers of one idempotency key of one topic.
+// The state that a log keeps for one idempotency key of one topic.
 //
 // Threads: values.
 #pragma once
@@ -13,7 +13,7 @@
 
 namespace belfry::store {
 
-// How long after its message a key is honoured. A repeat does not extend this.
+// How long a key deduplicates after its first publish. A duplicate does not extend the window.
 inline constexpr std::chrono::microseconds kIdempotencyWindow = std::chrono::hours(1);
 
 // The publish that has used the key.

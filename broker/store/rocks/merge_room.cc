@@ -10,15 +10,15 @@
 namespace belfry::store {
 namespace {
 
-// RocksDB knows a limit for all tables, behind which it also refuses to be written to, and a part
-// of it that merges leave alone. This limit is beyond every disk; the part makes it what is
-// allowed.
-constexpr uint64_t kBeyondAll = uint64_t{1} << 62;
+// RocksDB has a limit on the total size of its tables, beyond which it also refuses writes, and a
+// buffer within that limit that compactions may not use. This limit exceeds every disk, so the
+// buffer alone determines the allowance.
+constexpr uint64_t kUnreachableLimit = uint64_t{1} << 62;
 
 }  // namespace
 
 MergeRoom::MergeRoom() : files_(rocksdb::NewSstFileManager(rocksdb::Env::Default())) {
-  files_->SetMaxAllowedSpaceUsage(kBeyondAll);
+  files_->SetMaxAllowedSpaceUsage(kUnreachableLimit);
   Allow(0);
 }
 
@@ -28,9 +28,9 @@ void MergeRoom::GiveTo(rocksdb::DBOptions& options) {
 }
 
 void MergeRoom::Allow(uint64_t bytes) {
-  // Tables that come or go until the next call take from it, or add to it, as on the disk.
-  files_->SetCompactionBufferSize(kBeyondAll -
-                                  std::min(kBeyondAll, files_->GetTotalSize() + bytes));
+  // Until the next call, new tables reduce the allowance and deleted tables raise it, as on disk.
+  files_->SetCompactionBufferSize(kUnreachableLimit -
+                                  std::min(kUnreachableLimit, files_->GetTotalSize() + bytes));
 }
 
 uint64_t MergeRoom::owed() const {

@@ -12,7 +12,7 @@
 namespace belfry::store {
 namespace {
 
-// A block is a row of records: checksum (4 bytes), length (2), type (1), and the payload.
+// A block is a sequence of records: checksum (4 bytes), length (2), type (1), and the payload.
 void HideRecycledTypes(std::span<uint8_t> block) {
   constexpr size_t kLengthAt = 4;
   constexpr size_t kTypeAt = 6;

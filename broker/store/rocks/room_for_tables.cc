@@ -8,7 +8,7 @@ namespace belfry::store {
 bool RoomForTables::AwaitAfter(const rocksdb::Status& error) {
   MutexLock lock(mutex_);
   if (!error.IsNoSpace() || !out_of_space_ || other_error_ || stopped_) return false;
-  changed_.wait_for(lock, kLook);
+  changed_.wait_for(lock, kWaitInterval);
   return true;
 }
 
@@ -22,7 +22,7 @@ void RoomForTables::Stop() {
 
 bool RoomForTables::AwaitFlushOf(rocksdb::SequenceNumber write) {
   MutexLock lock(mutex_);
-  if (flushed_ < write) changed_.wait_for(lock, kLook);
+  if (flushed_ < write) changed_.wait_for(lock, kWaitInterval);
   return flushed_ >= write;
 }
 
@@ -55,9 +55,9 @@ void RoomForTables::OnBackgroundError(rocksdb::BackgroundErrorReason reason,
 }
 
 void RoomForTables::OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status error,
-                                         bool* by_itself) {
+                                         bool* auto_recovery) {
   error.PermitUncheckedError();
-  *by_itself = false;
+  *auto_recovery = false;
 }
 
 }  // namespace belfry::store

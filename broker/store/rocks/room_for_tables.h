@@ -29,7 +29,7 @@ class RoomForTables final : public rocksdb::EventListener {
   [[nodiscard]] bool AwaitAfter(const rocksdb::Status& error);
   // Ends all waiting, because the store is about to close.
   void Stop();
-  // Whether any flush has run out of space since the store was opened.
+  // Returns true if any flush has run out of space since the store was opened.
   bool has_run_out() const { return out_of_space_; }
   // Waits briefly for a flush. Returns true if a flushed table has this write or a later one.
   // Requires has_run_out(), because earlier flushes are not tracked.
@@ -38,10 +38,10 @@ class RoomForTables final : public rocksdb::EventListener {
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& flush) override;
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason reason, rocksdb::Status error,
-                            bool* by_itself) override;
+                            bool* auto_recovery) override;
 
  private:
-  static constexpr Duration kLook = std::chrono::milliseconds(100);
+  static constexpr Duration kWaitInterval = std::chrono::milliseconds(100);
 
   Mutex mutex_;
   Condition changed_;

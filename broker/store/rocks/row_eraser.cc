@@ -29,7 +29,7 @@ std::optional<std::vector<std::string>> FewRowsIn(RocksStore& store,
 
 void RowEraser::Erase(rocksdb::ColumnFamilyHandle* family, const std::string& from,
                       const std::string& to) {
-  if (const auto keys = sees_all_ ? FewRowsIn(store_, family, from, to) : std::nullopt) {
+  if (const auto keys = batch_was_empty_ ? FewRowsIn(store_, family, from, to) : std::nullopt) {
     for (const std::string& key : *keys) batch_.Delete(family, key);
   } else {
     batch_.DeleteRange(family, from, to);

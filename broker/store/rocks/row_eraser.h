@@ -24,7 +24,7 @@ class RowEraser {
   // If `batch` is not empty, Erase always deletes whole ranges, because rows in the batch cannot be
   // looked up.
   RowEraser(RocksStore& store, rocksdb::WriteBatch& batch)
-      : store_(store), batch_(batch), sees_all_(batch.Count() == 0) {}
+      : store_(store), batch_(batch), batch_was_empty_(batch.Count() == 0) {}
 
   RocksStore& store() const { return store_; }
   rocksdb::WriteBatch& batch() const { return batch_; }
@@ -33,7 +33,7 @@ class RowEraser {
  private:
   RocksStore& store_;
   rocksdb::WriteBatch& batch_;
-  const bool sees_all_;
+  const bool batch_was_empty_;
 };
 
 }  // namespace belfry::store

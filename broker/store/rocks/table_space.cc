@@ -14,7 +14,7 @@ namespace {
 
 using Tables = std::vector<rocksdb::SstFileMetaData>;
 
-// Of a level's tables, which stand in the order of their keys, those that have some in this range.
+// Returns the total size of the tables that overlap [first, last]. `tables` must be in key order.
 uint64_t BytesWithin(const Tables& tables, const std::string& first, const std::string& last) {
   auto table = std::partition_point(tables.begin(), tables.end(),
                                     [&](const auto& one) { return one.largestkey < first; });
@@ -60,12 +60,12 @@ bool MergeOne(RocksStore& store) {
   const uint64_t waiting = store.WaitingTables();
   store.MergeOldest();
   if (store.WaitingTables() < waiting) return true;
-  // It did not fit, because of those that came before it. So the next level gives one of its tables
-  // to the one below, or that one does.
+  // The oldest table did not fit together with the earlier tables that it overlaps. Merge the
+  // cheapest table of level 1 into the level below instead, or failing that, try the deeper levels.
   rocksdb::ColumnFamilyMetaData family;
   store.db().GetColumnFamilyMetaData(store.batches(), &family);
   rocksdb::CompactionOptions options;
-  // As the family has it.
+  // Use the column family's compression.
   options.compression = rocksdb::kDisableCompressionOption;
   options.output_file_size_limit = store.db().GetOptions(store.batches()).target_file_size_base;
   for (size_t level = 1; level + 1 < family.levels.size(); ++level) {
@@ -73,7 +73,7 @@ bool MergeOne(RocksStore& store) {
     const rocksdb::SstFileMetaData* best = nullptr;
     uint64_t least = std::numeric_limits<uint64_t>::max();
     for (const rocksdb::SstFileMetaData& table : family.levels[level].files) {
-      // If none waits, it is for the room of what was deleted alone.
+      // If no table is waiting, merge only to reclaim the space of deleted rows.
       if (table.being_compacted || (waiting == 0 && table.num_deletions == 0)) continue;
       const uint64_t bytes = table.size + BytesWithin(below, table.smallestkey, table.largestkey);
       if (bytes >= least) continue;

@@ -2,8 +2,7 @@
 //
 // Frees the disk space of deleted batches sooner than RocksDB's own compactions (*merges*) would.
 //
-// Threads: functions that block on the disk. Errors: none changes what is read, and RocksDB logs
-// them.
+// Threads: functions that block on the disk. Errors: RocksDB logs them; they do not affect reads.
 #pragma once
 
 #include <map>
@@ -13,7 +12,7 @@
 
 namespace belfry::store {
 
-// Ranges of batches whose deletion is durable: the end of each, exclusive, by its first key.
+// Ranges of batches whose deletion is durable. Maps each range's first key to its exclusive end.
 using DeadRanges = std::map<std::string, std::string>;
 
 // Deletes the tables that lie wholly within a range, except those of level 0. Needs no free space.

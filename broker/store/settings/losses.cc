@@ -11,12 +11,12 @@ namespace belfry::store {
 namespace {
 
 uint64_t MessagesIn(const core::ReplayTopic& log) {
-  // The floor first: see ReplayTopic.
+  // Read the floor before the head, so that floor <= head (see ReplayTopic).
   const core::Offset floor = log.floor();
   return log.head() - floor;
 }
 
-// The limits that are lower in `next`. A limit of 0 is none.
+// Returns the fields whose limits are lower in `next`. A retention limit of 0 means unlimited.
 SettingFields LowerLimits(const TopicSettings& before, const TopicSettings& next) {
   const auto if_lower = [&](SettingFields bit, auto limit) -> SettingFields {
     const auto none = TopicSettings().*limit;

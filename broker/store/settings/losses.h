@@ -16,7 +16,8 @@
 
 namespace belfry::store {
 
-// A lower retention in [[topics]] is consent. A missing `keys` may be an oversight.
+// Lowering retention in [[topics]] counts as consent to delete messages, but a missing `keys` may
+// be an oversight.
 inline constexpr SettingFields kTablesMayShrink = field::kAll & ~field::kKeys;
 
 // Returns true if a log may lose data under `next`, ignoring lower limits in the fields

@@ -11,14 +11,14 @@ namespace {
 
 using Layer = RuleLayers::Layer;
 
-// What all topics of the filter begin with. Of a wildcard filter only whole levels, each with its
-// dot.
+// Returns the prefix that all topics of the filter share. For a wildcard filter, the prefix has
+// only whole levels, each with its dot.
 std::string_view StemOf(FilterView filter) {
   const std::string_view prefix = PrefixOf(filter);
   return filter.kind == FilterKind::kWildcard ? prefix.substr(0, prefix.rfind('.') + 1) : prefix;
 }
 
-// Visits the lists whose layers may meet the filter.
+// Visits the lists whose layers may overlap the filter.
 void ForEachList(auto& by_stem, const std::set<size_t>& glob_stem_sizes, FilterView filter,
                  const auto& visit) {
   const std::string_view stem = StemOf(filter);

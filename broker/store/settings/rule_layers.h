@@ -78,7 +78,7 @@ class RuleLayers {
   // Returns the rules of the configuration, except those that a runtime layer hides completely.
   const std::vector<FilterSettings>& tables() const { return tables_; }
 
-  // Adds a part above all others, for Of, Below and Find.
+  // Adds a runtime rule with the highest precedence. Affects only Of, Below and Find.
   void Lay(const FilterPart& part);
 
  private:
@@ -87,7 +87,7 @@ class RuleLayers {
   Layer default_{">"};
   // Layers by their stem, each list in ascending rank.
   std::map<std::string, std::vector<Layer>, std::less<>> by_stem_;
-  // Of the stems that end within a level.
+  // The lengths of the stems that end within a topic level.
   std::set<size_t> glob_stem_sizes_;
   size_t ranks_ = 0;
   std::vector<FilterSettings> run_time_;

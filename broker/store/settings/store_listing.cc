@@ -9,8 +9,9 @@
 namespace belfry::store {
 namespace {
 
-// Whether a disk that no longer keeps a reader's topics may have done so since its checkpoint. The
-// checkpoint of a wildcard lacks the stores that were new, or unavailable, when its reader began.
+// Returns true if a disk store that no longer has a reader's topics may have had them since the
+// reader's checkpoint. A wildcard's checkpoint lacks the stores that were new or unavailable when
+// its reader started.
 bool MayHaveKept(uint64_t store, bool is_literal,
                  const std::vector<core::StorePosition>& checkpoint) {
   return is_literal ? core::SequenceOf(checkpoint, store).has_value() : !checkpoint.empty();
@@ -59,7 +60,7 @@ void AddToListing(const TopicStore& store, const StoreShare& share, const TopicR
     if (may_keep(settings) && !is_led_elsewhere) {
       listing.topics.push_back(std::move(log));
     } else if ((is_in_memory || log->forgotten()) && log->head() != 0) {
-      // Only other logs on disk follow their topics to the next store.
+      // In-memory and forgotten logs do not move to their topic's new store, so report the loss.
       listing.forgotten.push_back(core::SummaryOf(*log));
     }
   }
