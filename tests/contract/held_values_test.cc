@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What every log, together with a HolderWatch, promises of members and leases.
+// The guarantees that every log, together with a HolderWatch, gives for members and leases.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -37,7 +37,7 @@ class HeldValuesContract : public testing::TestWithParam<LogKind> {
     settings.keys = 3;
     return harness_.log().Create("t", settings);
   }
-  // As a new process would.
+  // Reopens the log with a new HolderWatch, as a restarted process would.
   void Restart() {
     harness_.Close();
     watch_.emplace(interest_, harness_.clock(), seconds(15));
@@ -45,7 +45,7 @@ class HeldValuesContract : public testing::TestWithParam<LogKind> {
     topic_ = harness_.log().Find("t");
   }
 
-  // Holders are "a" and "b".
+  // Returns the holder topic of a holder such as "a" or "b".
   static std::string TopicOf(std::string_view holder) { return fmt::format("$h{}.", holder); }
   void Count(std::string_view holder, int active, core::DestinationId at = kHere) {
     const std::string topic = TopicOf(holder);
@@ -55,13 +55,13 @@ class HeldValuesContract : public testing::TestWithParam<LogKind> {
       interest_.Set({FilterKind::kLiteral, topic}, at, {1, static_cast<uint32_t>(active)});
     }
   }
-  // With a sweep each second.
+  // Advances the clock by `time` seconds, and sweeps every second.
   void Pass(int time) {
     for (int second = 0; second <= time; ++second) {
       if (second != 0) harness_.clock().Advance(seconds(1));
       watch_->Sweep();
     }
-    // Behind the releases.
+    // This write is queued after the releases, so it waits until they are stored.
     Hold("f", "none", "");
   }
 
@@ -93,7 +93,7 @@ class HeldValuesContract : public testing::TestWithParam<LogKind> {
     return Hold(holder, "doc", "x", /*lease=*/true, sequence);
   }
 
-  // "key=data a b", or "key= cause".
+  // Returns each message as "key=data a b" with its holders, or as "key= cause" for a removal.
   std::vector<std::string> Read(bool values, core::Offset from = 0) {
     std::vector<std::string> all;
     const core::ReadAnswer answer =
@@ -147,7 +147,7 @@ TEST_P(HeldValuesContract, ARenewalKeepsTheDataOnlyIfTheHoldersLastWriteStillCou
                                       "ann=removed a b"));
 }
 
-TEST_P(HeldValuesContract, TheValuesOfAHolderThatIsGoneLeaveTogether) {
+TEST_P(HeldValuesContract, AllKeysOfAGoneHolderAreReleasedTogether) {
   Count("a", 1);
   Count("b", 1);
   for (const char* member : {"ann", "bob", "cy"}) Hold("a", member, "1");
@@ -163,7 +163,7 @@ TEST_P(HeldValuesContract, TheValuesOfAHolderThatIsGoneLeaveTogether) {
   EXPECT_EQ(watch_->gone_total(), 1u);
 }
 
-TEST_P(HeldValuesContract, TheTimeBeginsAgainWhenTheHolderReturnsOrWrites) {
+TEST_P(HeldValuesContract, TheTimeoutRestartsWhenTheHolderReturnsOrWrites) {
   Hold("a", "ann", "1");
   Pass(4);
   Count("a", 1);
@@ -177,7 +177,7 @@ TEST_P(HeldValuesContract, TheTimeBeginsAgainWhenTheHolderReturnsOrWrites) {
   EXPECT_THAT(Values(), IsEmpty());
 }
 
-TEST_P(HeldValuesContract, TimeForWhichTheNodeStoodStillDoesNotCount) {
+TEST_P(HeldValuesContract, AStallOfTheNodeDoesNotCountAsAbsence) {
   Hold("a", "ann", "1");
   Pass(0);
   harness_.clock().Advance(seconds(60));
@@ -185,13 +185,13 @@ TEST_P(HeldValuesContract, TimeForWhichTheNodeStoodStillDoesNotCount) {
   EXPECT_THAT(Values(), ElementsAre("ann=1 a"));
 }
 
-TEST_P(HeldValuesContract, AHolderHasTimeToNoticeThatItsNodeIsSilent) {
+TEST_P(HeldValuesContract, AHolderHasTimeToNoticeThatItsNodeIsUnresponsive) {
   Count("a", 1, kPeer);
   Count("b", 1, kPeer);
   Hold("a", "ann", "1");
   Hold("b", "bob", "1");
   interest_.SetAway(kPeer, true);
-  // One has moved here, and dies then.
+  // Holder b fails over to this node, and then dies.
   Count("b", 1);
   Pass(0);
   Count("b", -1);
@@ -201,7 +201,7 @@ TEST_P(HeldValuesContract, AHolderHasTimeToNoticeThatItsNodeIsSilent) {
   EXPECT_THAT(Values(), IsEmpty());
 }
 
-TEST_P(HeldValuesContract, AHolderThatLeavesAsALinkBreaksMayBeOnTheOtherSide) {
+TEST_P(HeldValuesContract, AHolderThatLeavesAsALinkBreaksGetsTheFailoverTime) {
   harness_.clock().Advance(seconds(1));
   Count("a", 1);
   Count("b", 1);
@@ -220,7 +220,7 @@ TEST_P(HeldValuesContract, AHolderThatLeavesAsALinkBreaksMayBeOnTheOtherSide) {
   EXPECT_THAT(Values(), IsEmpty());
 }
 
-TEST_P(HeldValuesContract, APlainValueIsNobodys) {
+TEST_P(HeldValuesContract, APlainWriteMakesAnEphemeralKeyPermanent) {
   Hold("a", "ann", "1");
   Hold("", "ann", "2");
   Pass(10);
@@ -238,7 +238,7 @@ TEST_P(HeldValuesContract, MembersCountAsKeys) {
   EXPECT_EQ(Hold("a", "ann", "2").error, ErrorCode::kNone);
 }
 
-TEST_P(HeldValuesContract, ALeaseHasOneHolderAndARisingNumber) {
+TEST_P(HeldValuesContract, ALeaseHasOneHolderAndARisingFencingToken) {
   const core::AppendPart first = Acquire("a", 1);
   ASSERT_TRUE(first.sum);
   EXPECT_EQ(Acquire("a", 1).sum, first.sum) << "a repetition";
@@ -257,7 +257,7 @@ TEST_P(HeldValuesContract, ALeaseHasOneHolderAndARisingNumber) {
   EXPECT_GT(Acquire("a").sum, second.sum);
 }
 
-TEST_P(HeldValuesContract, NumbersRiseAcrossLogs) {
+TEST_P(HeldValuesContract, FencingTokensKeepRisingInARecreatedLog) {
   const core::AppendPart first = Acquire("a");
   std::promise<void> deleted;
   ASSERT_TRUE(harness_.log().Delete("t", [&] { deleted.set_value(); }));
@@ -280,7 +280,7 @@ TEST_P(HeldValuesContract, HoldersAreWatchedAgainAfterARestart) {
   EXPECT_THAT(Values(), ElementsAre("ann=1 a", "bob=1 b"));
   Pass(1);
   if (GetParam().durable) {
-    // A holder that has not been seen since may be on its way from another node.
+    // A holder that has not been seen since the restart may be failing over from another node.
     EXPECT_THAT(Values(), ElementsAre("ann=1 a", "bob=1 b"));
     Pass(60);
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What every log promises of idempotency keys.
+// The guarantees that every log gives for idempotency keys.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -54,7 +54,7 @@ class IdempotencyContract : public testing::TestWithParam<LogKind> {
     log.log().Append(std::move(append));
     return waiter_;
   }
-  // "0 first, 0 duplicate, 1, IDEMPOTENCY_KEY_REUSED"
+  // Returns text such as "0 first, 0 duplicate, 1, IDEMPOTENCY_KEY_REUSED".
   static std::string ResultOf(LogHarness& log, uint64_t waiter) {
     std::vector<std::string> results;
     for (const core::AppendPart& part : log.listener().WaitFor(waiter).parts) {
@@ -112,7 +112,7 @@ TEST_P(IdempotencyContract, ARepeatStoresNothingWithinABatchOrLater) {
   EXPECT_THAT(harness_.ReadAll(harness_.log().Find("t")), ElementsAre("a", "b", "c", "d"));
 }
 
-TEST_P(IdempotencyContract, OfManyAppendsInFlightOneIsTheFirst) {
+TEST_P(IdempotencyContract, OnlyTheFirstOfManyAppendsInFlightIsStored) {
   std::vector<uint64_t> waiters(200);
   for (uint64_t& waiter : waiters) waiter = Begin(harness_, {Increment("k", "5")});
   for (const uint64_t waiter : waiters) {

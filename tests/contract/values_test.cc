@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What every log promises of the values of keys.
+// The guarantees that every log gives for key-value entries.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -53,7 +53,7 @@ class ValuesContract : public testing::TestWithParam<LogKind> {
         {.time_unix_us = 1}));
     return append;
   }
-  // "=0" or "!CONDITION_FAILED@0", with the sum.
+  // Returns the result, such as "=0" or "!CONDITION_FAILED@0", followed by the sum if there is one.
   std::string Put(std::string_view key, std::string_view payload, const Headers& headers = {},
                   uint64_t sequence = 0) {
     core::Append append = Message(topic_, key, payload, headers);
@@ -72,7 +72,7 @@ class ValuesContract : public testing::TestWithParam<LogKind> {
     if (part.sum) text += fmt::format(" sum {}", *part.sum);
     return text;
   }
-  // "key=payload@offset", read in parts of `bytes_max`.
+  // Returns each entry as "key=payload@offset". Reads in chunks of `bytes_max`.
   std::vector<std::string> Values(const std::vector<std::string>& keys = {},
                                   size_t bytes_max = 1 << 20, Offset from = 0,
                                   Offset to = core::kNoOffset) {
@@ -150,13 +150,13 @@ TEST_P(ValuesContract, TheValueOfAKeyIsItsLatestMessage) {
   EXPECT_THAT(Values({"a", "x", "a", "b"}), ElementsAre("b=2@1", "a=3@2"));
   EXPECT_THAT(Values({"a", "b"}, 1), ElementsAre("b=2@1", "a=3@2"));
   EXPECT_THAT(Values({}, 1 << 20, 2, 3), ElementsAre("a=3@2"));
-  // An empty message removes it; the log has all changes.
+  // An empty message removes the entry. The log keeps all changes.
   EXPECT_EQ(Put("a", ""), "=4");
   EXPECT_THAT(Values(), ElementsAre("b=2@1", "=4@3"));
   EXPECT_EQ(topic_->head(), 5u);
 }
 
-TEST_P(ValuesContract, ConditionsAreDecidedWhereTheLogIs) {
+TEST_P(ValuesContract, AConditionalWriteIsStoredOnlyIfItsConditionHolds) {
   EXPECT_EQ(Put("a", "1", {{"belfry-if", "absent"}}), "=0");
   EXPECT_EQ(Put("a", "2", {{"belfry-if", "absent"}}), "!CONDITION_FAILED@0");
   EXPECT_EQ(Put("a", "2", {{"belfry-if", Id(0)}}), "=1");
@@ -170,7 +170,7 @@ TEST_P(ValuesContract, ConditionsAreDecidedWhereTheLogIs) {
   EXPECT_THAT(Values(), ElementsAre("a=5@4"));
 }
 
-TEST_P(ValuesContract, ConditionsSeeWhatStandsBeforeThemInTheSameAppend) {
+TEST_P(ValuesContract, ConditionsSeeEarlierMessagesOfTheSameAppend) {
   core::Append append = Message(topic_, "a", "1", {{"belfry-if", "absent"}});
   append.records.push_back(Message(topic_, "a", "2", {{"belfry-if", "absent"}}).records.front());
   append.records.push_back(Message(topic_, "n", "", {{"belfry-add", "2"}}).records.front());
@@ -211,10 +211,10 @@ TEST_P(ValuesContract, AnAttemptThatArrivesAfterItsResendHasFailedIsNotStored) {
   EXPECT_EQ(Put("a", "5", {{"belfry-if", "absent"}}, 4), "=3");
 }
 
-TEST_P(ValuesContract, AnAdditionCountsOnce) {
+TEST_P(ValuesContract, AResentIncrementIsAppliedOnce) {
   EXPECT_EQ(Put("n", "", {{"belfry-add", "5"}}, 1), "=0 sum 5");
   EXPECT_EQ(Put("n", "", {{"belfry-add", "-7"}}, 2), "=1 sum -2");
-  // Sent again, it says what it came to then.
+  // A resent increment returns its original sum.
   EXPECT_EQ(Put("n", "", {{"belfry-add", "5"}}, 1), "=0 sum 5");
   EXPECT_EQ(Put("n", "", {{"belfry-add", "-7"}}, 2), "=1 sum -2");
   EXPECT_THAT(Values(), ElementsAre("n=-2@1"));
@@ -225,11 +225,11 @@ TEST_P(ValuesContract, AnAdditionCountsOnce) {
   EXPECT_EQ(Put("m", "", {{"belfry-add", "1"}}), "!NOT_A_NUMBER");
 }
 
-TEST_P(ValuesContract, AValueExpiresAndReadersHearOfIt) {
+TEST_P(ValuesContract, AValueExpiresAndReadersSeeItsRemoval) {
   EXPECT_EQ(Put("a", "1", {{"belfry-ttl", "30s"}}), "=0");
   EXPECT_EQ(Put("b", "2", {{"belfry-ttl", "30s"}}), "=1");
   EXPECT_EQ(Put("c", "3", {{"belfry-ttl", "90s"}}), "=2");
-  // A new value has its own time.
+  // A new value does not inherit the old value's TTL.
   EXPECT_EQ(Put("b", "4"), "=3");
   harness_.Trim();
   EXPECT_THAT(Values(), ElementsAre("a=1@0", "c=3@2", "b=4@3"));
@@ -237,7 +237,7 @@ TEST_P(ValuesContract, AValueExpiresAndReadersHearOfIt) {
   EXPECT_THAT(Values(), ElementsAre("c=3@2", "b=4@3"));
   EXPECT_EQ(Put("a", "5", {{"belfry-if", Id(0)}}), "!CONDITION_FAILED");
   harness_.Trim();
-  // Appended behind whatever the log removes by itself.
+  // This message follows the removal that the log appends for the expired entry.
   EXPECT_EQ(Put("d", "6"), "=5");
   EXPECT_THAT(harness_.ReadAll(topic_), ElementsAre("1", "2", "3", "4", "", "6"));
   EXPECT_EQ(Put("a", "7", {{"belfry-if", "absent"}, {"mine", "x"}}), "=6");
@@ -266,7 +266,7 @@ TEST_P(ValuesContract, OnePassRemovesTensOfThousandsOfExpiredValues) {
   EXPECT_EQ(topic_->values(), 1u);
 }
 
-TEST_P(ValuesContract, ATimeBelowAMicrosecondExpires) {
+TEST_P(ValuesContract, AValueWithATtlBelowAMicrosecondExpires) {
   EXPECT_EQ(Put("a", "1", {{"belfry-ttl", "500ns"}}), "=0");
   harness_.clock().Advance(std::chrono::microseconds(1));
   EXPECT_THAT(Values(), IsEmpty());
@@ -283,7 +283,7 @@ TEST_P(ValuesContract, ValuesOutliveTheirMessages) {
   EXPECT_THAT(Values(), ElementsAre("0=5@5", "1=6@6", "2=7@7", "3=8@8", "4=9@9", "x=19@19"));
 }
 
-TEST_P(ValuesContract, KeysAreLimited) {
+TEST_P(ValuesContract, RejectsANewKeyBeyondTheLimit) {
   core::TopicSettings settings = *harness_.log().SettingsOf("t");
   settings.keys = 2;
   Configure(settings);
@@ -297,7 +297,7 @@ TEST_P(ValuesContract, KeysAreLimited) {
   Configure(settings);
   EXPECT_EQ(Put("d", "1"), "=5");
   EXPECT_EQ(harness_.Read({.topic = topic_, .values = true}).error, ErrorCode::kNoKeys);
-  // What was there is forgotten.
+  // Disabling keys has deleted the earlier entries.
   settings.keys = 2;
   Configure(settings);
   EXPECT_THAT(Values(), IsEmpty());
@@ -306,7 +306,7 @@ TEST_P(ValuesContract, KeysAreLimited) {
   EXPECT_THAT(Values(), ElementsAre("d=2@6", "e=2@7"));
 }
 
-TEST_P(ValuesContract, ALogThatIsMadeAgainHasNoValues) {
+TEST_P(ValuesContract, ARecreatedLogHasNoValues) {
   Put("a", "1");
   std::promise<void> gone;
   ASSERT_TRUE(harness_.log().Delete("t", [&] { gone.set_value(); }));
@@ -316,7 +316,7 @@ TEST_P(ValuesContract, ALogThatIsMadeAgainHasNoValues) {
   EXPECT_EQ(Put("a", "2", {{"belfry-if", "absent"}}), "=0");
 }
 
-TEST_P(ValuesContract, TheyAreThereAfterAStart) {
+TEST_P(ValuesContract, ValuesSurviveARestart) {
   if (!GetParam().durable) return;
   Put("a", "1");
   Put("n", "", {{"belfry-add", "3"}}, 1);

@@ -24,7 +24,7 @@ class RestoringTest : public testing::Test {
     EXPECT_EQ(log.log().CopyTo(Path(part + "/db")), Status());
     parts_ += part + "\n";
   }
-  // How many topics it has.
+  // Completes the restore, and returns the number of restored topics.
   StatusOr<uint64_t> Complete() {
     if (!parts_.empty()) std::ofstream(Path("parts")) << "belfry-backup 1\n" << parts_;
     auto restored = CompleteRestore(folder_.path(), node_.clock(), node_.surroundings().log);
@@ -49,25 +49,25 @@ class RestoringTest : public testing::Test {
   LogHarness restored_{DiskKind()};
 };
 
-TEST_F(RestoringTest, TheStoresOfAClusterBecomeOne) {
+TEST_F(RestoringTest, MergesTheStoresOfAClusterIntoOne) {
   const auto alone = node_.Topic("alone");
   const auto copied = group_.Topic("copied");
   node_.PublishAndWait(alone, "p", {{1, 2}});
   group_.PublishAndWait(copied, "p", {{1, 3}});
   TakePart(node_, "nodes/a");
   TakePart(group_, "groups/7");
-  // Not in it any more.
+  // This message is published after the backup.
   node_.PublishAndWait(alone, "p", {{3, 1}});
   EXPECT_EQ(Complete(), StatusOr<uint64_t>(2));
   EXPECT_THAT(Restored("alone"), ElementsAre("payload 1", "payload 2"));
   EXPECT_THAT(Restored("copied"), ElementsAre("payload 1", "payload 2", "payload 3"));
-  // Readers may have seen more.
+  // The epoch changes, because readers may have seen messages that the backup lacks.
   EXPECT_NE(restored_.log().Find("copied")->epoch(), copied->epoch());
   EXPECT_FALSE(std::filesystem::exists(Path("groups")));
   EXPECT_FALSE(std::filesystem::exists(Path("parts")));
 }
 
-TEST_F(RestoringTest, AnOldLogOfATopicThatAGroupKeepsIsLeftOut) {
+TEST_F(RestoringTest, SkipsANodesStaleLogOfATopicThatIsInAShard) {
   node_.PublishAndWait(node_.Topic("a"), "p", {{1, 1}});
   group_.PublishAndWait(group_.Topic("a"), "p", {{5, 1}});
   TakePart(node_, "nodes/a");
@@ -76,7 +76,7 @@ TEST_F(RestoringTest, AnOldLogOfATopicThatAGroupKeepsIsLeftOut) {
   EXPECT_THAT(Restored("a"), ElementsAre("payload 5"));
 }
 
-TEST_F(RestoringTest, SettingsAskForNoMoreThanOneCopy) {
+TEST_F(RestoringTest, LowersReplicationFactorsToOne) {
   TopicRules rules;
   rules.SetFilter("log.>", {.replay = core::ReplayKind::kDisk, .replicas = 3});
   rules.SetFilter("log.a.>", {.replay = core::ReplayKind::kDisk, .retain_messages = 7});
@@ -95,7 +95,7 @@ TEST_F(RestoringTest, AMissingPartIsNamed) {
   EXPECT_THAT(MessageOf(Complete().status()), HasSubstr("groups/7 is missing"));
 }
 
-TEST_F(RestoringTest, DamageIsFound) {
+TEST_F(RestoringTest, ACorruptTableFileFailsTheRestore) {
   node_.PublishAndWait(node_.Topic("a"), "p", {{1, 1}});
   std::filesystem::create_directories(Path("store"));
   ASSERT_EQ(node_.log().CopyTo(Path("store/db")), Status());

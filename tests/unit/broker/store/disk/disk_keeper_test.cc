@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Topics that are deleted on a full disk give their room back, whatever RocksDB has merged until
-// then: here nothing. It merges nothing by itself either, for all that waits does not fit.
+// Deleting topics on a full disk frees their space, however little RocksDB has compacted. Here it
+// has compacted nothing, and cannot start by itself, because the waiting tables do not fit.
 #include "broker/store/disk/disk_keeper.h"
 
 #include <fmt/format.h>
@@ -28,7 +28,7 @@ class DiskKeeperTest : public DiskCase {
     Drain(writer_.executor());
   }
 
-  // Topics with these ids have some rows in each of the tables.
+  // Creates topics with the ids 1 to `topics`, each with some rows in every table.
   void Fill(uint64_t topics) {
     ASSERT_TRUE(disk_.mounted());
     ASSERT_TRUE(RocksStore::Create(disk_.path() + "/db", 7, around_.log).ok());
@@ -44,7 +44,7 @@ class DiskKeeperTest : public DiskCase {
                                                 .settings = {.replay = core::ReplayKind::kDisk}});
       ASSERT_TRUE(rocks_->db().Put({}, rocks_->topics(), key, row).ok());
     }
-    // Not to be compressed.
+    // Random bytes are incompressible.
     std::minstd_rand random;
     std::string batch(100'000, '\0');
     for (char& byte : batch) byte = static_cast<char>(random());
@@ -56,7 +56,7 @@ class DiskKeeperTest : public DiskCase {
     }
     ASSERT_EQ(rocks_->WaitingTables(), kTables);
   }
-  // As RocksLog::Delete writes it.
+  // Deletes a topic's rows as RocksLog::Delete does.
   void DeleteRows(uint64_t id, uint64_t last_id) {
     rocksdb::WriteBatch batch;
     batch.Put(rocks_->state(), SliceOf(kTopicKey), EncodeNumber(kTopicKey, last_id));
@@ -65,7 +65,7 @@ class DiskKeeperTest : public DiskCase {
     ASSERT_TRUE(rocks_->db().Write({}, &batch).ok());
   }
   void OpenOnFullDisk() {
-    // RocksDB takes the room of a log when it begins one.
+    // RocksDB preallocates a write-ahead log on its first write, so write before measuring.
     ASSERT_TRUE(rocks_->db().Put({}, rocks_->state(), "key", "").ok());
     const std::filesystem::space_info space = std::filesystem::space(disk_.path());
     disk_.Resize(std::to_string(space.capacity - space.available + kFreeMin - (256 << 10)));
@@ -79,7 +79,7 @@ class DiskKeeperTest : public DiskCase {
     Drain(writer_.executor());
     ASSERT_EQ(Logged("the store's disk is full"), 1u);
   }
-  // As a group of one does.
+  // Applies the planned writes, as a shard with one member does.
   void Write() {
     if (log_ == nullptr) return;
     while (const rocksdb::WriteBatch* const planned = log_->Plan()) {
@@ -120,18 +120,18 @@ class DiskKeeperTest : public DiskCase {
                               .read = others_.executor(),
                               .keepers = keepers_,
                               .clock = around_.clock};
-  // Of `writer_`.
+  // The log is created and destroyed on `writer_`.
   std::unique_ptr<DiskLog> log_;
 };
 
-TEST_F(DiskKeeperTest, AFullDiskGetsTheRoomOfWhatWasDeletedBefore) {
+TEST_F(DiskKeeperTest, AFullDiskReclaimsTheSpaceOfTopicsDeletedEarlier) {
   Fill(/*topics=*/2);
   DeleteRows(1, /*last_id=*/2);
   OpenOnFullDisk();
   ExpectRoom();
 }
 
-TEST_F(DiskKeeperTest, AFullDiskGetsTheRoomOfTopicsThatStandBetweenOthers) {
+TEST_F(DiskKeeperTest, AFullDiskReclaimsTheSpaceOfTopicsInterleavedWithOthers) {
   constexpr uint64_t kTopics = 64;
   Fill(kTopics);
   OpenOnFullDisk();

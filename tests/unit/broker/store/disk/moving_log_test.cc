@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Logs that move from the disk of one node to a group of nodes, and back.
+// Tests logs that move from one node's disk store to a shard, and back.
 #include "broker/store/disk/moving_log.h"
 
 #include <gmock/gmock.h>
@@ -16,7 +16,7 @@ using core::Offset;
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-// From one to the other.
+// The source and the destination of a move.
 struct Way {
   LogKind from;
   LogKind to;
@@ -32,7 +32,7 @@ class MovingLogTest : public testing::TestWithParam<Way> {
   Ref<const core::ReplayTopic> Old() { return old_.log().Find(kTopic); }
   Ref<const core::ReplayTopic> New() { return new_.log().Find(kTopic); }
 
-  // One batch each.
+  // Publishes each message in its own batch.
   void Publish(uint64_t first, uint64_t last) {
     const auto topic = old_.Topic(kTopic);
     for (uint64_t sequence = first; sequence <= last; ++sequence) {
@@ -45,7 +45,7 @@ class MovingLogTest : public testing::TestWithParam<Way> {
     ASSERT_TRUE(log.log().Seal(kTopic, [&] { sealed.set_value(); }));
     sealed.get_future().wait();
   }
-  // Some more of it; returns whether it is whole.
+  // Moves about `bytes` more of the log. Returns true once the log is complete.
   bool Move(size_t bytes = 1000) { return Move(old_, new_, bytes); }
   bool Move(LogHarness& from, LogHarness& to, size_t bytes) {
     MovingPlace place = {.producer = producer_};
@@ -75,7 +75,7 @@ INSTANTIATE_TEST_SUITE_P(Ways, MovingLogTest,
                                          Way{LogKinds().back(), DiskKind()}),
                          [](const auto& way) { return "To" + way.param.to.name; });
 
-TEST_P(MovingLogTest, AllOfItIsTheSameAfterwards) {
+TEST_P(MovingLogTest, PreservesTheEpochMessagesAndProducerState) {
   Publish(1, 30);
   const auto before = old_.ReadAll(Old());
   MoveAll();
@@ -85,23 +85,23 @@ TEST_P(MovingLogTest, AllOfItIsTheSameAfterwards) {
   EXPECT_EQ(moved->head(), 30u);
   EXPECT_EQ(new_.ReadAll(moved), before);
   EXPECT_THAT(new_.log().Arriving(), IsEmpty());
-  // What is sent again is known, and what is new follows.
+  // The resent messages are deduplicated, and the new message is appended.
   EXPECT_EQ(new_.PublishAndWait(moved, "p", {{29, 3}}).parts.front().base, 28u);
   EXPECT_EQ(moved->head(), 31u);
 }
 
-TEST_P(MovingLogTest, TheOldStoreTakesNothingAndSaysSo) {
+TEST_P(MovingLogTest, ASealedLogRefusesAppendsAndReads) {
   Publish(1, 1);
   Seal();
   EXPECT_EQ(old_.PublishAndWait(Old(), "p", {{2, 1}}).parts.front().error, ErrorCode::kStoreBusy);
   EXPECT_EQ(old_.Read({.topic = Old()}).error, ErrorCode::kOwnerAway);
 }
 
-TEST_P(MovingLogTest, WhatIsAppendedMeanwhileComesLater) {
+TEST_P(MovingLogTest, MessagesAppendedDuringTheMoveFollowLater) {
   Publish(1, 10);
   EXPECT_FALSE(Move(1 << 20));
   Publish(11, 20);
-  // Another node leads, and goes on with what has come.
+  // A new leader continues from the rows that have arrived.
   new_.Close();
   ASSERT_TRUE(new_.Open());
   ASSERT_THAT(new_.log().Arriving(), testing::SizeIs(1));
@@ -115,7 +115,7 @@ TEST_P(MovingLogTest, WhatIsAppendedMeanwhileComesLater) {
   EXPECT_EQ(New()->moved().end, 20u);
 }
 
-TEST_P(MovingLogTest, WhatRetentionTakesMeanwhileIsNotMissing) {
+TEST_P(MovingLogTest, RetentionDuringTheMoveCarriesOverAsTheFloor) {
   Publish(1, 10);
   EXPECT_FALSE(Move(1 << 20));
   Publish(11, 40);
@@ -132,7 +132,7 @@ TEST_P(MovingLogTest, WhatRetentionTakesMeanwhileIsNotMissing) {
   EXPECT_EQ(New()->floor(), 36u);
 }
 
-TEST_P(MovingLogTest, AReaderCountsOnFromWhereItWas) {
+TEST_P(MovingLogTest, AReaderResumesFromItsCheckpointInTheOldStore) {
   Publish(1, 10);
   const core::StorePosition seen = old_.log().committed();
   Publish(11, 20);
@@ -145,11 +145,11 @@ TEST_P(MovingLogTest, AReaderCountsOnFromWhereItWas) {
   EXPECT_EQ(new_.Locate(New(), {Landmark::Kind::kCommitBefore, seen.sequence + 10}), 20u);
   new_.PublishAndWait(New(), "p", {{21, 1}});
   EXPECT_EQ(new_.Locate(New(), {Landmark::Kind::kCommitBefore, seen.sequence + 10}), 20u);
-  // Of the new store only what was committed there counts, however small the number.
+  // A position in the new store covers only messages committed there, however low its sequence.
   EXPECT_EQ(new_.Locate(New(), {Landmark::Kind::kCommit, 0}), 20u);
 }
 
-TEST_P(MovingLogTest, AReaderCountsOnAlsoWhenItMovesTwice) {
+TEST_P(MovingLogTest, AReaderResumesAfterASecondMove) {
   Publish(1, 10);
   MoveAll();
   const core::StorePosition before = {.sequence = New()->moved().commit - 1};
@@ -172,7 +172,7 @@ TEST_P(MovingLogTest, AReaderCountsOnAlsoWhenItMovesTwice) {
   EXPECT_EQ(locate(last), 11u);
 }
 
-TEST_P(MovingLogTest, ANumberIsKeptWithTheLogs) {
+TEST_P(MovingLogTest, AKeptNumberSurvivesARestart) {
   EXPECT_EQ(new_.log().Kept("settled"), 0u);
   EXPECT_EQ(new_.log().Keep("settled", 7), Status());
   new_.Close();
@@ -180,14 +180,14 @@ TEST_P(MovingLogTest, ANumberIsKeptWithTheLogs) {
   EXPECT_EQ(new_.log().Kept("settled"), 7u);
 }
 
-TEST_P(MovingLogTest, WhatDoesNotMoveAfterAllGoes) {
+TEST_P(MovingLogTest, AnAbandonedMoveDeletesThePartialLog) {
   Publish(1, 10);
   EXPECT_FALSE(Move(1 << 20));
   new_.log().DropArriving([](std::string_view topic) { return topic != kTopic; });
   EXPECT_THAT(new_.log().Arriving(), testing::SizeIs(1));
   new_.log().DropArriving([](std::string_view topic) { return topic == kTopic; });
   EXPECT_THAT(new_.log().Arriving(), IsEmpty());
-  // Stored after it.
+  // Keep is stored after the deletion, so it serves as a barrier.
   ASSERT_EQ(new_.log().Keep("settled", 7), Status());
   new_.Close();
   ASSERT_TRUE(new_.Open());
@@ -195,7 +195,7 @@ TEST_P(MovingLogTest, WhatDoesNotMoveAfterAllGoes) {
   EXPECT_FALSE(New());
 }
 
-TEST_P(MovingLogTest, ValuesThatDoNotMoveAfterAllAreNotThoseOfALaterTopic) {
+TEST_P(MovingLogTest, ValuesOfAnAbandonedMoveDoNotLeakIntoALaterTopic) {
   const core::TopicSettings settings = {.replay = core::ReplayKind::kDisk, .keys = 100};
   const auto put = [](LogHarness& log, const Ref<const core::ReplayTopic>& topic, uint64_t key) {
     core::Append append{.topic = topic, .sequences = {{1, 1}}, .owner = {0, key}};
@@ -209,7 +209,7 @@ TEST_P(MovingLogTest, ValuesThatDoNotMoveAfterAllAreNotThoseOfALaterTopic) {
   };
   const auto leaving = old_.log().Create(kTopic, settings);
   for (uint64_t key = 1; key <= 30; ++key) put(old_, leaving, key);
-  // All messages, and then the first values.
+  // Move all messages, and then the first key-value entries.
   EXPECT_FALSE(Move(1 << 20));
   Seal();
   EXPECT_FALSE(Move(1000));
@@ -225,13 +225,13 @@ TEST_P(MovingLogTest, ValuesThatDoNotMoveAfterAllAreNotThoseOfALaterTopic) {
   size_t values = 0;
   core::ForEachFramedRecord(answer.chunk->bytes(), [&](std::string_view) { return ++values != 0; });
   EXPECT_EQ(values, 5u);
-  // Finds no earlier value to replace.
+  // The dropped log had this key, but the write must find no entry to replace.
   put(new_, later, 1);
   EXPECT_EQ(later->values(), 6u);
 }
 
-// The node that starts again, or the next leader, may have old settings and take it for its own.
-TEST_P(MovingLogTest, ItStaysSealedUntilItIsToStay) {
+// A restarted node or a new leader may have outdated settings, and would otherwise serve the log.
+TEST_P(MovingLogTest, ALogStaysSealedAcrossARestartUntilItIsReopened) {
   Publish(1, 1);
   Seal();
   old_.Close();
@@ -243,7 +243,7 @@ TEST_P(MovingLogTest, ItStaysSealedUntilItIsToStay) {
   EXPECT_EQ(old_.PublishAndWait(Old(), "p", {{2, 1}}).parts.front().error, ErrorCode::kNone);
 }
 
-TEST_P(MovingLogTest, NothingIsLeftOutBetween) {
+TEST_P(MovingLogTest, ImportRejectsRowsThatLeaveAGap) {
   Publish(1, 10);
   Seal();
   MovingPlace place = {.next = 5};
@@ -253,7 +253,7 @@ TEST_P(MovingLogTest, NothingIsLeftOutBetween) {
   EXPECT_FALSE(New());
 }
 
-TEST_P(MovingLogTest, DamagedRowsAreNotTaken) {
+TEST_P(MovingLogTest, ImportRejectsCorruptRows) {
   Publish(1, 3);
   MovingPlace place;
   std::string rows;

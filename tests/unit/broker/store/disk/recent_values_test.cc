@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Values on disk while they move between the journal and rows.
+// Tests key-value entries on disk while they move between the journal and rows.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -38,7 +38,7 @@ LogKind WithSmallJournal(LogKind kind) {
   return kind;
 }
 
-// In one append. Returns its first error.
+// Writes all changes in one append, and returns the error of its first part.
 ErrorCode Put(LogHarness& log, std::string_view name, const Changes& changes) {
   static uint64_t waiter = 1'000'000;
   core::Append append{.topic = log.log().Create(name, kSettings),
@@ -52,7 +52,7 @@ ErrorCode Put(LogHarness& log, std::string_view name, const Changes& changes) {
   return log.listener().WaitFor(waiter).parts.at(0).error;
 }
 
-// In the order in which the log gives them.
+// Returns the entries in the order in which the log reads them.
 Changes Values(LogHarness& log, std::string_view name, const std::vector<std::string>& keys = {},
                size_t bytes_max = 1 << 20) {
   Changes values;
@@ -164,7 +164,7 @@ TEST_P(RecentValuesTest, ALogMovesWithAllItsValues) {
     ASSERT_EQ(log_.log().Export("a", 400, place, rows), Status());
     ASSERT_EQ(other.log().Import(rows, [](std::string_view) { return kSettings; }).status(),
               Status());
-    // Meanwhile, more of its values get rows.
+    // Writes to another topic push more entries of the moving log from the journal into rows.
     if (random_() % 8 == 0) ChangeSome("b");
   }
   EXPECT_EQ(Values(other, "a"), model_["a"]);
@@ -172,7 +172,7 @@ TEST_P(RecentValuesTest, ALogMovesWithAllItsValues) {
 
 class JournalTest : public DiskCase {
  protected:
-  // Closes the log. The keys of the journal's rows.
+  // Closes the log, and returns the keys of the journal's rows.
   std::vector<std::string> OpenJournal() {
     harness_.Close();
     store_ = std::move(RocksStore::Open(directory() + "/db", harness_.surroundings().log)->store);
@@ -193,7 +193,7 @@ TEST_F(JournalTest, ObsoleteRowsAreDeleted) {
   EXPECT_EQ(OpenJournal().size(), 2u);
 }
 
-TEST_F(JournalTest, IsBounded) {
+TEST_F(JournalTest, StaysWithinItsSizeLimit) {
   harness_.Close();
   harness_.surroundings().recent_values_bytes = kJournalBytes;
   Reopen();
@@ -215,7 +215,7 @@ TEST_F(JournalTest, ADamagedRowAffectsOnlyTheValuesOfItsTopic) {
   EXPECT_EQ(Put(harness_, "a", {{"y", "2"}}), ErrorCode::kStoreDamaged);
   EXPECT_EQ(harness_.ReadAll(log().Find("a")), std::vector<std::string>{"1"});
   EXPECT_EQ(Values(harness_, "b"), (Changes{{"x", "1"}}));
-  // The cure: to begin without values.
+  // The fix is to delete the topic's entries by disabling keys.
   SetKeys(harness_, "a", 0);
   SetKeys(harness_, "a", 10);
   EXPECT_EQ(Put(harness_, "a", {{"y", "2"}}), ErrorCode::kNone);

@@ -23,7 +23,7 @@ class StorageTimesTest : public testing::Test {
     int64_t stored_us;
   };
 
-  // As a log does for a topic: the time of a batch never falls.
+  // Stores a batch as a log does, with a timestamp that never decreases.
   void Store() {
     const int64_t wall = clock_.WallUnixMicros();
     stamped_ = std::max(stamped_, wall);
@@ -36,7 +36,7 @@ class StorageTimesTest : public testing::Test {
       clock_.Advance(seconds(10));
     }
   }
-  // How much younger than they are batches count at most; none counts as older.
+  // Returns the most by which a batch counts as younger than it is. None may count as older.
   int64_t Error() const {
     int64_t most = 0;
     for (const Batch& batch : batches_) {
@@ -63,7 +63,7 @@ TEST_F(StorageTimesTest, AreExactWhileTheWallClockOnlyGoesForward) {
   EXPECT_EQ(Error(), 0);
 }
 
-TEST_F(StorageTimesTest, AreExactToAMinuteAfterItWasSetBack) {
+TEST_F(StorageTimesTest, AreExactToAMinuteAfterTheWallClockWasSetBack) {
   StoreFor(hours(1));
   clock_.SetWall(-hours(1));
   StoreFor(hours(3));
@@ -79,7 +79,7 @@ TEST_F(StorageTimesTest, StayInBoundsWhereTheWallClockWasYearsAhead) {
   EXPECT_LT(times_.Encode().size(), 8000u);
 }
 
-TEST_F(StorageTimesTest, WhatIsStoredLastBeforeAQuietTimeGetsOld) {
+TEST_F(StorageTimesTest, TheLastBatchAgesWhileTheStoreIsIdle) {
   clock_.SetWall(hours(10));
   Store();
   clock_.SetWall(-hours(10));
@@ -91,7 +91,7 @@ TEST_F(StorageTimesTest, WhatIsStoredLastBeforeAQuietTimeGetsOld) {
   EXPECT_LE(Error(), 60 * kSecond);
 }
 
-TEST_F(StorageTimesTest, GoOnFromTheirRow) {
+TEST_F(StorageTimesTest, AreRestoredFromTheirEncodedRow) {
   StoreFor(hours(1));
   clock_.SetWall(-hours(1));
   StoreFor(hours(1));
@@ -103,7 +103,7 @@ TEST_F(StorageTimesTest, GoOnFromTheirRow) {
     EXPECT_EQ(again.StoredAt(batch.commit, batch.stamped_us),
               times_.StoredAt(batch.commit, batch.stamped_us));
   }
-  // The last one has a raised time, and nothing follows.
+  // The last batch has a raised timestamp, and no batch follows it.
   clock_.Advance(seconds(100));
   again.Encode();
   clock_.Advance(hours(5));
@@ -112,11 +112,11 @@ TEST_F(StorageTimesTest, GoOnFromTheirRow) {
   EXPECT_FALSE(StorageTimes::Decode(""));
 }
 
-TEST_F(StorageTimesTest, WhatAnEarlierReleaseStoredIsAsOldAsItsTimeSays) {
+TEST_F(StorageTimesTest, BatchesOfAnEarlierReleaseAreDatedByTheirTimestamps) {
   const StorageTimes times(
       clock_, {.clock = RetentionClock::Kept{.now_us = 1000 * kSecond}, .runs = {}}, 6);
   EXPECT_EQ(times.StoredAt(5, 900 * kSecond), 900 * kSecond);
-  // Its clock was ahead.
+  // The earlier release's wall clock was ahead.
   clock_.Advance(seconds(100));
   EXPECT_EQ(times.StoredAt(6, 9'000'000 * kSecond), 1000 * kSecond);
 }

@@ -12,8 +12,8 @@
 namespace belfry::store {
 namespace {
 
-// The keeper starts its next search at `next_us`, behind the tombstones of earlier searches.
-TEST(DueRows, ASearchThatFindsEntriesTellsTheEarliest) {
+// The keeper starts its next search at `next_us`, past the tombstones of earlier searches.
+TEST(DueRows, ASearchThatFindsEntriesReportsTheEarliestExpiry) {
   const test::TempFolder folder;
   ManualClock clock;
   observability::LogLines lines;

@@ -16,7 +16,7 @@ TEST(LeaseQueuesTest, TheFirstThreeAreNamedInTheOrderOfTheirFirstRefusal) {
   EXPECT_EQ(queues.Next(2, "job"), "");
 }
 
-TEST(LeaseQueuesTest, ThoseThatMissedTheirTurnAreDropped) {
+TEST(LeaseQueuesTest, WaitersThatMissedTheirTurnAreDropped) {
   LeaseQueues queues;
   for (const char* holder : {"a", "b", "c"}) queues.OnRefused(1, "job", holder);
   queues.OnGranted(1, "job", "stranger");

@@ -20,7 +20,7 @@ using core::Offset;
 
 class ValueTableTest : public testing::Test {
  protected:
-  // Offset, time of expiry, message.
+  // An entry's offset, expiry time and message.
   using Stored = std::tuple<Offset, int64_t, std::string>;
 
   static Stored Of(const ValueTable::Entry& entry) {
@@ -114,7 +114,7 @@ TEST_F(ValueTableTest, ExpiresInPartsAndIsDueOnlyForValuesThatAreLeft) {
   EXPECT_EQ(table_.due_us(), 30);
 }
 
-TEST_F(ValueTableTest, HolesAreBoundedAndAnEmptyTableTakesNothing) {
+TEST_F(ValueTableTest, HolesAreBoundedAndAnEmptyTableUsesNoBudget) {
   for (int step = 0; step < 100'000; ++step) Set(fmt::format("{}", random_() % 5000), 128);
   EXPECT_GT(budget_.charged(), MessageBytes());
   EXPECT_LT(budget_.charged(), MessageBytes() * 8 / 5);
@@ -122,7 +122,7 @@ TEST_F(ValueTableTest, HolesAreBoundedAndAnEmptyTableTakesNothing) {
   EXPECT_EQ(budget_.charged(), 0u);
 }
 
-TEST_F(ValueTableTest, ASmallTableHasNoRoomToSpare) {
+TEST_F(ValueTableTest, ASmallTableReservesNoSpareCapacity) {
   for (int step = 0; step < 100; ++step) Set(step % 2 == 0 ? "a" : "b", 128);
   EXPECT_LT(budget_.charged(), MessageBytes() + size_t{2} * 24);
 }

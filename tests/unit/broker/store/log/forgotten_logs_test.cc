@@ -13,7 +13,7 @@ uint64_t LastCommit(const ForgottenLogs& logs, const char* wildcard) {
   return logs.LastOf({FilterKind::kWildcard, wildcard}).last.commit;
 }
 
-TEST(ForgottenLogsTest, FiltersThatMatchKnowTheLastMessage) {
+TEST(ForgottenLogsTest, AFilterGetsTheLastCommitOfTheMatchingLogs) {
   ForgottenLogs logs;
   EXPECT_EQ(LastCommit(logs, ">"), 0u);
   logs.Add("rooms.1.chat", {.last = {.commit = 7}});

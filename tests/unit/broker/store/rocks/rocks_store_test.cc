@@ -77,8 +77,8 @@ TEST_F(RocksStoreTest, TablesAreMergedOnceThereIsRoom) {
   ExpectMerged(store);
 }
 
-// As in a copy of topics whose disk was full when this node led them last.
-TEST_F(RocksStoreTest, TablesAreMergedWithRoomThatNobodyWatches) {
+// This happens on a follower whose disk was full when it last led the shard.
+TEST_F(RocksStoreTest, TablesAreMergedWithoutASpaceWatcher) {
   const auto opened = RocksStore::Open(path_, log_);
   ASSERT_TRUE(opened.ok());
   opened->store->merges().Allow(0);
@@ -86,13 +86,13 @@ TEST_F(RocksStoreTest, TablesAreMergedWithRoomThatNobodyWatches) {
   ExpectMerged(*opened->store);
 }
 
-TEST_F(RocksStoreTest, ACopyDoesNotWaitForMergesThatHaveNoRoom) {
+TEST_F(RocksStoreTest, ACheckpointDoesNotWaitForMergesThatHaveNoRoom) {
   const auto opened = RocksStore::Open(path_, log_);
   ASSERT_TRUE(opened.ok());
   RocksStore& store = *opened->store;
   store.merges().Watch();
   store.merges().Allow(0);
-  // RocksDB slows writes down from 20 on.
+  // RocksDB throttles writes once 20 tables are waiting.
   while (store.WaitingTables() < 20) WriteTables(store);
   rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
   batch.Put(store.batches(), "key", "last");
@@ -182,7 +182,7 @@ class RocksStoreOnSmallDiskTest : public RocksStoreTest {
   std::unique_ptr<RocksStore> store_;
 };
 
-TEST_F(RocksStoreOnSmallDiskTest, AWriteWaitsWhileATableFindsNoRoom) {
+TEST_F(RocksStoreOnSmallDiskTest, AWriteWaitsWhileAFlushIsOutOfSpace) {
   RocksStore& store = *store_;
   const auto write = [&](const std::string& key, const std::string& value) {
     rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
@@ -302,16 +302,16 @@ TEST_F(RocksStoreOnSmallDiskTest, FlushesAndCompactionsContinueAfterACompactionR
   ExpectMerged(store);
 }
 
-TEST_F(RocksStoreOnSmallDiskTest, AWriteEndsItsWaitWhenTheStoreStopsOrPatienceDoes) {
+TEST_F(RocksStoreOnSmallDiskTest, AWriteStopsWaitingWhenTheCallerGivesUpOrTheStoreStops) {
   RocksStore& store = *store_;
   ASSERT_TRUE(store.db().Put({}, store.batches(), "key", std::string(100'000, 'x')).ok());
   filler_.FillUpTo(0);
   store.Flush();
   rocksdb::WriteBatch batch = RocksStore::NewBatch(0);
   batch.Put(store.batches(), "key", "x");
-  int looks = 0;
-  EXPECT_TRUE(store.Write(/*sync=*/true, batch, [&] { return ++looks < 3; }).IsNoSpace());
-  EXPECT_EQ(looks, 3);
+  int checks = 0;
+  EXPECT_TRUE(store.Write(/*sync=*/true, batch, [&] { return ++checks < 3; }).IsNoSpace());
+  EXPECT_EQ(checks, 3);
   std::thread stops([&] { store.StopWaiting(); });
   EXPECT_TRUE(store.Write(/*sync=*/true, batch, [] { return true; }).IsNoSpace());
   stops.join();
@@ -353,14 +353,14 @@ TEST_F(RocksStoreTest, TablesOfANewerFormatAreNotTakenForDamaged) {
     std::fstream file(table, std::ios::in | std::ios::out | std::ios::binary);
     file.seekp(-before_end, std::ios::end).put(byte);
   };
-  // Where the last block is, until format 5.
+  // Corrupt the footer byte that locates the last block in formats up to 5.
   write(kFooterBytes - 1, 100);
   EXPECT_FALSE(CheckTables(path_).ok());
   write(kVersionAt, 6);
   EXPECT_TRUE(CheckTables(path_).ok());
 }
 
-// As the writer may, while tables are made.
+// Syncs the write-ahead log during a flush, as the writer may.
 struct SyncAfterFlush : rocksdb::EventListener {
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) override {
     std::thread([db] { EXPECT_TRUE(db->SyncWAL().ok()); }).join();
@@ -369,8 +369,9 @@ struct SyncAfterFlush : rocksdb::EventListener {
   std::atomic<int> syncs = 0;
 };
 
-// With one family, RocksDB 7.8 misses it (see DatabaseOptions), and all topics get new epochs.
-TEST_F(RocksStoreTest, ALogThatIsSyncedWhileItGoesIsNotMissed) {
+// With a single column family, RocksDB 7.8 would report the write-ahead log as missing (see
+// DatabaseOptions), and all topics would get new epochs.
+TEST_F(RocksStoreTest, AWalThatIsSyncedAsItBecomesObsoleteIsNotReportedMissing) {
   const auto syncs = std::make_shared<SyncAfterFlush>();
   {
     rocksdb::DBOptions options;

@@ -48,7 +48,7 @@ RC_GTEST_PROP(PersistentMap, IsAnOrderedMapWhoseCopiesStayAsTheyWere, ()) {
   for (const auto& [key, value] : model) RC_ASSERT(*map.Find(key) == value);
   RC_ASSERT(map.Find("x") == nullptr);
 
-  // 0: it is removed.
+  // The value 0 stands for a removed key.
   Model expected;
   for (const auto& [key, value] : model_before) expected[key] = 0;
   for (const auto& [key, value] : model) expected[key] = value;
@@ -68,7 +68,7 @@ struct Counted {
   bool operator==(const Counted&) const { return ++*comparisons != 0; }
 };
 
-TEST(PersistentMap, AComparisonSkipsWhatIsShared) {
+TEST(PersistentMap, AComparisonSkipsSharedSubtrees) {
   int comparisons = 0;
   PersistentMap<Counted> before;
   for (int i = 0; i < 10'000; ++i) before.Set(std::to_string(i), {&comparisons});

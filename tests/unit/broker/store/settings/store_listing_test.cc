@@ -13,7 +13,7 @@ namespace {
 
 void Discard(const std::function<void()>& /*work*/) {}
 
-// A disk that has forgotten a topic, which the settings now keep in a shard.
+// A disk store that has forgotten a topic, which the settings now assign to a shard.
 class FormerDisk final : public MemoryLog {
  public:
   FormerDisk(core::CommitListener& listener, const Clock& clock)
