@@ -2,7 +2,7 @@
 //
 // Runs rare jobs one after the other, on a thread that exists only while there are jobs.
 //
-// Lifecycle: Stop, or the destructor, finishes the jobs that were posted; later ones are dropped.
+// Lifecycle: Stop, or the destructor, finishes the jobs that were posted; later jobs are dropped.
 // Threads: Thread-safe.
 #pragma once
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a web server answers to a GET, read from the bytes that have come so far. Of an answer that
-// is not "200 OK" the head is enough.
+// Parses the response to a GET from the bytes received so far. A status other than "200 OK" fails
+// as soon as the head is complete.
 //
-// Threads: a pure function. Fails: UNAVAILABLE with the end of a sentence about the server.
-// Source: RFC 9112, sections 4, 6 and 7.
+// Threads: a pure function. Fails: UNAVAILABLE, with a message that completes a sentence whose
+// subject is the server. Source: RFC 9112, sections 4, 6 and 7.
 #pragma once
 
 #include <optional>
@@ -15,7 +15,8 @@
 
 namespace belfry::http_client {
 
-// The body; none: more has to come. `ended`: nothing more will.
+// Returns the body, or nullopt if more bytes are needed. `ended` is true if the server has closed
+// the connection.
 StatusOr<std::optional<std::string>> ReadHttpAnswer(std::string_view received, bool ended);
 
 }  // namespace belfry::http_client

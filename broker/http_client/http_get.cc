@@ -19,12 +19,13 @@ namespace belfry::http_client {
 namespace {
 
 constexpr size_t kReadBytes = size_t{16} << 10;
-constexpr char kTrust[] = " (this system trusts the CAs that update-ca-certificates installs)";
+constexpr char kTrustStoreHint[] =
+    " (this system trusts the CAs that update-ca-certificates installs)";
 
 StatusOr<std::unique_ptr<rpc::Transport>> TransportTo(const WebAddress& address, int fd) {
   if (!address.tls) return std::make_unique<rpc::SocketTransport>(fd);
-  // Made for each connection, so that an authority that the system learns or forgets counts at
-  // once.
+  // Load the trust store for each connection, so that adding or removing a system CA takes effect
+  // immediately.
   StatusOr<std::shared_ptr<SSL_CTX>> context = rpc::LoadSystemClientTls();
   if (!context.ok()) return context.status();
   std::unique_ptr<rpc::Transport> transport = rpc::TlsTransport::MakeClient(
@@ -33,7 +34,7 @@ StatusOr<std::unique_ptr<rpc::Transport>> TransportTo(const WebAddress& address,
   return transport;
 }
 
-// 0: the head is not complete, or is malformed.
+// Returns the HTTP status, or 0 if the head is incomplete or the response is malformed.
 int StatusIn(std::string_view received, bool ended) {
   using Stage = http::ReceivedResponse::Stage;
   const http::ReceivedResponse parsed = http::ParseResponse(received, ended);
@@ -50,7 +51,7 @@ HttpGet::HttpGet(reactor::Reactor& reactor, WebAddress address, Bounds bounds, O
       bounds_(bounds),
       posts_(post.has_value()),
       on_outcome_(std::move(on_outcome)),
-      patience_(
+      timeout_timer_(
           reactor,
           [this] { Fail(fmt::format("did not respond within {}", FormatDuration(bounds_.time))); }),
       watch_(reactor, *this) {
@@ -62,7 +63,7 @@ HttpGet::HttpGet(reactor::Reactor& reactor, WebAddress address, Bounds bounds, O
   request_.Append(post ? fmt::format("{}Content-Length: {}\r\n\r\n{}", post->headers,
                                      post->body.size(), post->body)
                        : "\r\n");
-  patience_.StartOnce(bounds_.time);
+  timeout_timer_.StartOnce(bounds_.time);
   lookup_.emplace(reactor_, address_.host_port, [this](const auto& addresses) { Dial(addresses); });
 }
 
@@ -75,7 +76,7 @@ HttpGet::~HttpGet() {
 void HttpGet::Dial(const reactor::NameLookup::Addresses& addresses) {
   if (!addresses.ok()) return FailToReach(MessageOf(addresses.status()));
   std::vector<reactor::HostPort> wanted = *addresses;
-  // A name that says it is this machine may still lead elsewhere.
+  // Even "localhost" may resolve to an address that is not loopback.
   if (!address_.tls && address_.plain == WebAddress::Plain::kLoopback) {
     std::erase_if(wanted, [](const auto& address) { return !reactor::IsLoopback(address); });
   }
@@ -96,8 +97,8 @@ void HttpGet::Connect(const StatusOr<reactor::Dialer::Connected>& outcome) {
 }
 
 void HttpGet::Proceed() {
-  if (!greeted_ && !IsDone(transport_->Handshake())) return;
-  greeted_ = true;
+  if (!handshake_done_ && !IsDone(transport_->Handshake())) return;
+  handshake_done_ = true;
   while (!request_.empty()) {
     if (!IsDone(transport_->Write(request_).outcome)) return;
   }
@@ -143,7 +144,7 @@ bool HttpGet::IsDone(rpc::IoOutcome outcome) {
       break;
   }
   std::string why = transport_->Failure();
-  if (why.starts_with("its certificate")) why += kTrust;
+  if (why.starts_with("its certificate")) why += kTrustStoreHint;
   FailToReach(why);
   return false;
 }
@@ -151,8 +152,8 @@ bool HttpGet::IsDone(rpc::IoOutcome outcome) {
 void HttpGet::FailToReach(std::string_view why) { Fail(fmt::format("cannot be reached: {}", why)); }
 
 void HttpGet::Finish(const StatusOr<std::string>& outcome) {
-  // Nothing of it may answer any more.
-  patience_.Cancel();
+  // Cancel every source of callbacks, so that the result is reported only once.
+  timeout_timer_.Cancel();
   lookup_.reset();
   dialer_.reset();
   watch_.End();

@@ -4,14 +4,15 @@
 //
 //     look up ──▶ dial ──▶ TLS ──▶ GET ──▶ the body of a "200 OK"
 //
-// It can also POST; then any status from 200 to 299 is the outcome, with an empty body.
+// HttpGet can also send a POST. Any 2xx status then counts as success, with an empty body.
 //
-// The server's certificate is checked against the system's authorities. It follows no redirects and
-// uses no proxy.
+// The server's certificate is verified against the system's CAs. Redirects are not followed, and no
+// proxy is used.
 //
-// Lifecycle: construct, and it asks; the outcome comes in a later turn, once, unless it is
-// destroyed first, which is safe at any moment, also from inside the outcome. Threads: Confined to
-// its reactor. Fails: UNAVAILABLE with the end of a sentence about the server.
+// Lifecycle: the constructor starts the request. `on_outcome` runs once, in a later turn, unless
+// the object is destroyed first. Destruction is safe at any time, even from inside `on_outcome`.
+// Threads: Confined to its reactor. Fails: UNAVAILABLE, with a message that completes a sentence
+// whose subject is the server.
 #pragma once
 
 #include <chrono>
@@ -39,12 +40,12 @@ class HttpGet final : private reactor::Watch::Waiter {
  public:
   struct Bounds {
     Duration time = std::chrono::seconds(10);
-    size_t bytes = size_t{1} << 20;  // with the head of the answer
+    size_t bytes = size_t{1} << 20;  // includes the head of the response
   };
   using OnOutcome = std::function<void(const StatusOr<std::string>& body)>;
 
   struct Post {
-    // Lines that each end with CR LF.
+    // Header lines, each terminated by CR LF.
     std::string headers;
     std::string_view body;
   };
@@ -55,8 +56,9 @@ class HttpGet final : private reactor::Watch::Waiter {
   HttpGet(const HttpGet&) = delete;
   HttpGet& operator=(const HttpGet&) = delete;
 
-  // Also during the outcome. The status is that of a POST; 0: the server has sent none.
-  bool connected() const { return greeted_; }
+  // Both accessors may be called from inside `on_outcome`. status() returns the HTTP status of a
+  // POST, or 0 if the server has sent none.
+  bool connected() const { return handshake_done_; }
   int status() const { return status_; }
 
  private:
@@ -66,7 +68,7 @@ class HttpGet final : private reactor::Watch::Waiter {
   void OnWritable() override { Proceed(); }
   void Proceed();
   void Receive();
-  // False: it waits for the server, or is over.
+  // Returns false if the operation must wait for the socket, or has failed. A failure calls Finish.
   bool IsDone(rpc::IoOutcome outcome);
   // May destroy this object.
   void Finish(const StatusOr<std::string>& outcome);
@@ -78,13 +80,13 @@ class HttpGet final : private reactor::Watch::Waiter {
   const Bounds bounds_;
   const bool posts_;
   OnOutcome on_outcome_;
-  reactor::Timer patience_;
+  reactor::Timer timeout_timer_;
   std::optional<reactor::NameLookup> lookup_;
   std::optional<reactor::Dialer> dialer_;
   int fd_ = -1;
   reactor::Watch watch_;
   std::unique_ptr<rpc::Transport> transport_;
-  bool greeted_ = false;
+  bool handshake_done_ = false;
   int status_ = 0;
   rpc::ByteChain request_;
   std::string received_;

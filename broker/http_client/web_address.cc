@@ -12,7 +12,7 @@
 namespace belfry::http_client {
 namespace {
 
-// What could end the line of a request, or begin another one.
+// Excludes spaces and control characters, which could end the request line or inject another line.
 bool IsVisible(char c) { return c > ' ' && c < '\x7f'; }
 
 }  // namespace

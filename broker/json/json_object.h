@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// JSON from outside: any field may be missing, or of another type than it should be.
+// Reads untrusted JSON, in which any field may be missing or have the wrong type.
 //
-// Threads: pure functions. Fails: no value; nothing here throws.
+// Threads: pure functions. Fails: by returning no value; nothing here throws.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -13,14 +13,14 @@
 
 namespace belfry::json {
 
-// None: the text is not a JSON object, or is nested deeper than kJsonDepthMax.
+// Returns nullopt if the text is not a JSON object, or is nested deeper than kJsonDepthMax.
 std::optional<nlohmann::json> ParseJsonObject(std::string_view text);
 
-// Null if there is no such field.
+// Returns null if there is no such field.
 const nlohmann::json* FieldOf(const nlohmann::json& object, std::string_view name);
-// Empty if there is no such field, or it is not a string.
+// Returns an empty string if the field is missing or is not a string.
 std::string TextOf(const nlohmann::json& object, std::string_view name);
-// None: the value is not a list of strings.
+// Returns nullopt if the value is not an array of strings.
 std::optional<std::vector<std::string>> TextsOf(const nlohmann::json& value);
 
 }  // namespace belfry::json

@@ -13,12 +13,12 @@
 namespace belfry::json {
 namespace {
 
-// The grammar of RFC 8259. Each Skip returns false if the text does not continue that way.
+// Scans the grammar of RFC 8259. Each Skip method returns false if the input does not match.
 class JsonScanner {
  public:
   explicit JsonScanner(std::string_view text) : rest_(text) {}
 
-  // Empty: there is none.
+  // Returns an empty view if no well-formed value follows.
   std::string_view TakeValue() {
     SkipSpace();
     const std::string_view from = rest_;
@@ -64,7 +64,7 @@ class JsonScanner {
     return SkipDigits();
   }
 
-  // After the backslash.
+  // The caller has consumed the backslash.
   bool SkipEscape() {
     if (!Skip('u')) {
       return std::string_view("\"\\/bfnrt").find(Next()) != std::string_view::npos && Skip(Next());
@@ -87,7 +87,7 @@ class JsonScanner {
     return false;
   }
 
-  // After the opening bracket.
+  // The caller has consumed the opening bracket.
   bool SkipContainer(char closing, size_t depth) {
     too_deep_ = depth > kJsonDepthMax;
     if (too_deep_) return false;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What all connections of an HTTP server on one reactor share.
+// The state that all connections of an HTTP server on one reactor share.
 //
-// Threads: Confined to the reactor. Ownership: everything referred to outlives it.
+// Threads: Confined to the reactor. Ownership: everything that a context refers to outlives the
+// context.
 #pragma once
 
 #include <chrono>

@@ -36,7 +36,7 @@ StatusOr<bool> IsGzipped(const Request& request) {
     if (!is_transfer && name != "content-encoding") continue;
     for (const absl::string_view written : absl::StrSplit(value, ',', absl::SkipWhitespace())) {
       const std::string coding = absl::AsciiStrToLower(absl::StripAsciiWhitespace(written));
-      // The reader has taken the chunks apart.
+      // RequestReader has already decoded the chunked framing.
       if (coding == "identity" || (is_transfer && coding == "chunked")) continue;
       if ((coding == "gzip" || coding == "x-gzip") && !std::exchange(gzipped, true)) continue;
       return MakeStatus(StatusCode::kUnimplemented,

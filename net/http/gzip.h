@@ -15,7 +15,8 @@
 
 namespace belfry::http {
 
-// Fails with UNIMPLEMENTED if the body has another encoding, or more than one.
+// Returns true if the request declares a gzipped body. Fails with UNIMPLEMENTED if the body has
+// another encoding, or more than one.
 StatusOr<bool> IsGzipped(const Request& request);
 
 // Fails with OUT_OF_RANGE as soon as the result exceeds `bytes_max`, and with INVALID_ARGUMENT if

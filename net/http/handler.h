@@ -5,7 +5,8 @@
 //     connection ─▶ HandlerFactory ─▶ Handler, one for each request ─▶ Responder
 //
 // Threads: Confined to the connection's reactor. Ownership: the connection owns its factory and the
-// handlers. It destroys a handler soon after the response has ended, or when the client is gone.
+// handlers. The connection destroys a handler soon after the response has ended, or when the client
+// is gone.
 #pragma once
 
 #include <functional>
@@ -28,7 +29,7 @@ class Responder {
   // Like Stream, for bytes that many responses send.
   virtual void StreamShared(const Ref<const rpc::SharedBytes>& part) { Stream(part->view()); }
   virtual void EndStream() = 0;
-  // Whether the output has room for more.
+  // Returns true if the output has room for more bytes.
   virtual bool writable() const = 0;
   // Sends `response`, and hands the connection to the Talk that `open` returns. Call it within
   // Handler::Begin, instead of Answer. Returns false and does nothing unless this is HTTP/1.1.
@@ -48,7 +49,7 @@ class Handler {
   virtual void OnRoom() = 0;
   // Called when the server drains its clients.
   virtual void GoAway() = 0;
-  // Called when the client has stopped sending. It may still wait for the response.
+  // Called when the client has stopped sending. The client may still wait for the response.
   virtual void OnInputEnd() = 0;
   // Called when the response is cut off because the node is short of memory.
   virtual void OnEvicted() {}
@@ -58,8 +59,8 @@ class HandlerFactory {
  public:
   virtual ~HandlerFactory() = default;
   virtual std::unique_ptr<Handler> Make(Request request, Responder& responder) = 0;
-  // Lets the application add to a refusal by the server itself. Of the request's headers, `head`
-  // keeps at least Origin and Host.
+  // Lets the application amend an error response that the server itself generates. `head` retains
+  // at least the request's Origin and Host headers.
   virtual void CompleteRefusal(const Request& head, Response& refusal) const = 0;
 };
 

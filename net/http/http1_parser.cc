@@ -9,10 +9,10 @@
 namespace belfry::http {
 namespace {
 
-RequestReader& Of(http_parser* parser) { return *static_cast<RequestReader*>(parser->data); }
+RequestReader& ReaderOf(http_parser* parser) { return *static_cast<RequestReader*>(parser->data); }
 
-// The parser stops at anything but 0.
-int Go(bool on) { return on ? 0 : -1; }
+// A callback stops the parser by returning a nonzero value.
+int CallbackResult(bool proceeds) { return proceeds ? 0 : -1; }
 
 // The library has one limit for the whole process, for the URL and the headers together.
 [[maybe_unused]] const bool kLimitIsSet = [] {
@@ -28,29 +28,31 @@ RequestReader::RequestReader(size_t body_bytes_max) : builder_(body_bytes_max) {
   parser_.data = this;
   http_parser_settings_init(&settings_);
   settings_.on_message_begin = [](http_parser* parser) {
-    Of(parser).in_request_ = true;
+    ReaderOf(parser).in_request_ = true;
     return 0;
   };
-  // A head that is too large is read to its end, for its header Origin.
+  // An oversized head is still parsed to its end, because the refusal needs the Origin header.
   settings_.on_url = [](http_parser* parser, const char* at, size_t size) {
-    Of(parser).builder_.AddTarget({at, size});
+    ReaderOf(parser).builder_.AddTarget({at, size});
     return 0;
   };
   settings_.on_header_field = [](http_parser* parser, const char* at, size_t size) {
-    Of(parser).builder_.AddName({at, size});
+    ReaderOf(parser).builder_.AddName({at, size});
     return 0;
   };
   settings_.on_header_value = [](http_parser* parser, const char* at, size_t size) {
-    Of(parser).builder_.AddValue({at, size});
+    ReaderOf(parser).builder_.AddValue({at, size});
     return 0;
   };
-  settings_.on_headers_complete = [](http_parser* parser) { return Go(Of(parser).OnHeaders()); };
+  settings_.on_headers_complete = [](http_parser* parser) {
+    return CallbackResult(ReaderOf(parser).OnHeaders());
+  };
   settings_.on_body = [](http_parser* parser, const char* at, size_t size) {
-    return Go(Of(parser).builder_.AddBody({at, size}));
+    return CallbackResult(ReaderOf(parser).builder_.AddBody({at, size}));
   };
   settings_.on_message_complete = [](http_parser* parser) {
-    Of(parser).has_request_ = true;
-    // What follows is the next one.
+    ReaderOf(parser).has_request_ = true;
+    // Any further bytes belong to the next request.
     http_parser_pause(parser, 1);
     return 0;
   };
@@ -76,7 +78,7 @@ size_t RequestReader::Read(std::string_view bytes) {
 }
 
 bool RequestReader::keep_alive() const {
-  // An offer to upgrade that is not taken up leaves the connection as it is (RFC 9110, 7.8).
+  // Ignoring an Upgrade header leaves the connection usable (RFC 9110, 7.8).
   return http_should_keep_alive(&parser_) != 0 && parser_.method != HTTP_CONNECT;
 }
 
@@ -92,42 +94,42 @@ ReceivedResponse ParseResponse(std::string_view received, bool ended) {
     ReceivedResponse result;
     bool in_name = false;
   } state;
-  static constexpr auto kOf = [](http_parser* parser) -> State& {
+  static constexpr auto kStateOf = [](http_parser* parser) -> State& {
     return *static_cast<State*>(parser->data);
   };
   http_parser_settings settings{};
   settings.on_message_begin = [](http_parser* parser) {
-    kOf(parser) = {};
+    kStateOf(parser) = {};
     return 0;
   };
   settings.on_status = [](http_parser* parser, const char* at, size_t size) {
-    kOf(parser).result.reason.append(at, size);
+    kStateOf(parser).result.reason.append(at, size);
     return 0;
   };
   settings.on_header_field = [](http_parser* parser, const char* at, size_t size) {
-    auto& headers = kOf(parser).result.response.headers;
-    if (!std::exchange(kOf(parser).in_name, true)) headers.emplace_back();
+    auto& headers = kStateOf(parser).result.response.headers;
+    if (!std::exchange(kStateOf(parser).in_name, true)) headers.emplace_back();
     headers.back().first += absl::AsciiStrToLower({at, size});
     return 0;
   };
   settings.on_header_value = [](http_parser* parser, const char* at, size_t size) {
-    kOf(parser).in_name = false;
-    kOf(parser).result.response.headers.back().second.append(at, size);
+    kStateOf(parser).in_name = false;
+    kStateOf(parser).result.response.headers.back().second.append(at, size);
     return 0;
   };
   settings.on_headers_complete = [](http_parser* parser) {
-    kOf(parser).result.response.status = static_cast<int>(parser->status_code);
-    if (parser->status_code >= 200) kOf(parser).result.stage = Stage::kBody;
+    kStateOf(parser).result.response.status = static_cast<int>(parser->status_code);
+    if (parser->status_code >= 200) kStateOf(parser).result.stage = Stage::kBody;
     return 0;
   };
   settings.on_body = [](http_parser* parser, const char* at, size_t size) {
-    kOf(parser).result.response.body.append(at, size);
+    kStateOf(parser).result.response.body.append(at, size);
     return 0;
   };
   settings.on_message_complete = [](http_parser* parser) {
-    if (kOf(parser).result.stage != Stage::kBody) return 0;
-    kOf(parser).result.stage = Stage::kComplete;
-    return Go(false);
+    if (kStateOf(parser).result.stage != Stage::kBody) return 0;
+    kStateOf(parser).result.stage = Stage::kComplete;
+    return CallbackResult(false);
   };
   http_parser parser{};
   http_parser_init(&parser, HTTP_RESPONSE);

@@ -26,13 +26,13 @@ class RequestReader {
 
   // Consumes bytes up to the end of a request, and returns their number.
   size_t Read(std::string_view bytes);
-  // Whether a request has begun that Take has not returned yet.
+  // Returns true from the first byte of a request until Take.
   bool in_request() const { return in_request_; }
-  // Whether a complete request is ready. Call Take before the next Read.
+  // Returns true if a complete request is ready. Call Take before the next Read.
   bool has_request() const { return has_request_; }
-  // Whether the client may send another request after the complete one.
+  // Returns true if the client may send another request after the completed request.
   bool keep_alive() const;
-  // Whether the client accepts a chunked response, which HTTP/1.0 does not.
+  // Returns true if the client accepts a chunked response. HTTP/1.0 clients do not.
   bool takes_chunks() const { return parser_.http_major > 1 || parser_.http_minor > 0; }
   Request Take();
   // Returns true once if the client waits for "100 Continue" before it sends the body.
@@ -42,7 +42,7 @@ class RequestReader {
     builder_.Evict();
     refused_ = true;
   }
-  // Whether the request was refused. builder() has the reason.
+  // Returns true if the request was refused. builder() has the reason.
   bool refused() const { return refused_; }
   const RequestBuilder& builder() const { return builder_; }
 
@@ -58,7 +58,7 @@ class RequestReader {
   bool refused_ = false;
 };
 
-// What has arrived of the response to a GET. Interim responses (1xx) are skipped.
+// The part of a response that has arrived so far. Interim responses (1xx) are skipped.
 struct ReceivedResponse {
   enum class Stage : uint8_t { kHead, kBody, kComplete, kMalformed };
   Stage stage = Stage::kHead;

@@ -77,7 +77,7 @@ void Http1ServerConnection::SetReading(bool reading) {
   if (reading) connection_.ReadOn();
 }
 
-// ---- answers
+// ---- responses
 
 void Http1ServerConnection::Answer(const Response& response) {
   Write(response, keep_alive_, is_head_, connection_.output());
@@ -128,7 +128,7 @@ void Http1ServerConnection::Finish() {
     handler_.reset();
     state_ = State::kDone;
     connection_.ReadOn();
-    // The client may have said that this was its last request.
+    // Send closes the connection if this was the client's last request.
     connection_.Send();
   })();
 }
@@ -164,7 +164,7 @@ bool Http1ServerConnection::Evict() {
 }
 
 void Http1ServerConnection::GoAway() {
-  // What is being answered still is.
+  // A response in progress is still completed.
   keep_alive_ = false;
   if (handler_ != nullptr) return handler_->GoAway();
   connection_.Send();

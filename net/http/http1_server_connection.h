@@ -40,7 +40,7 @@ class Http1ServerConnection final : public stream::Talk, private Throttle, priva
   enum class State : uint8_t {
     kDone,
     kBeginning,  // in Handler::Begin
-    kPending,    // the answer comes later, or is a stream
+    kPending,    // the response is sent later, or is streamed
     kAnswered,   // the handler may still be on the stack, so it is destroyed later
   };
 
@@ -73,7 +73,7 @@ class Http1ServerConnection final : public stream::Talk, private Throttle, priva
   bool keep_alive_ = true;
 
   bool input_ended_ = false;
-  mutable bool was_full_ = false;  // writable() was false
+  mutable bool was_full_ = false;  // set once writable() has returned false
   bool reading_ = true;
   const std::unique_ptr<HandlerFactory> handlers_;
   std::unique_ptr<Handler> handler_;

@@ -50,8 +50,8 @@ void Http2Request::OnHeaders() {
 
 void Http2Request::OnData(std::string_view bytes) {
   ReturnWindow(bytes.size());
-  // After a refusal the rest is thrown away: some clients show no response to a stream that is
-  // reset.
+  // After a refusal, discard the rest of the body instead of resetting the stream: some clients do
+  // not show the response of a reset stream.
   if (finished_) return;
   const size_t size = builder_.request().body.size() + bytes.size();
   if (!session_.PartialFits(held_bytes_, size)) {
@@ -145,13 +145,13 @@ void Http2Request::EndStream() {
 
 bool Http2Request::writable() const { return !finished_ && chain_.size() < rpc::kHighWaterBytes; }
 
-// ---- the end
+// ---- closing
 
 void Http2Request::Finish() {
   finished_ = true;
   SetFinishing(true);
   Resume();
-  // The handler may be what calls.
+  // Deliver destroys the handler later, because the handler may be the caller.
   Queue();
 }
 
@@ -167,7 +167,7 @@ void Http2Request::Evict() {
   chain_.Clear();
   builder_.Take();
   SetFinishing(false);
-  // Not the end of the stream, which would make a response that is cut off look complete.
+  // Reset the stream, because END_STREAM would make a truncated response look complete.
   Reset(NGHTTP2_ENHANCE_YOUR_CALM);
   Queue();
 }

@@ -10,8 +10,8 @@ namespace belfry::http {
 namespace {
 
 constexpr Duration kTickEvery = std::chrono::seconds(5);
-// For a client that broke the protocol to read why it is disconnected.
-constexpr Duration kLastWordsTime = std::chrono::seconds(1);
+// The time that a client has to read the GOAWAY after a protocol error.
+constexpr Duration kProtocolErrorLingerTime = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -26,14 +26,14 @@ Http2ServerConnection::Http2ServerConnection(const ConnectionContext& context,
   connection_.Send();
 }
 
-// ---- in
+// ---- input
 
 void Http2ServerConnection::OnInput(std::string_view bytes) {
   if (broken_) return;
   broken_ = !session_.Receive(bytes);
-  connection_.Send();  // OnTurnEnd keeps the time
-  if (broken_) return connection_.LeaveBy(connection_.reactor().now() + kLastWordsTime);
-  if (leaving_ == Leaving::kNotified && session_.drain_notice_answered()) TakeNoMore();
+  connection_.Send();  // OnTurnEnd updates the idle time and arms the timer
+  if (broken_) return connection_.LeaveBy(connection_.reactor().now() + kProtocolErrorLingerTime);
+  if (leaving_ == Leaving::kNotified && session_.drain_notice_answered()) SendFinalGoaway();
 }
 
 std::unique_ptr<rpc::Http2Stream> Http2ServerConnection::Accept(int32_t stream_id) {
@@ -52,10 +52,10 @@ void Http2ServerConnection::EndInput() {
   connection_.Send();
 }
 
-// ---- out
+// ---- output
 
 void Http2ServerConnection::OnTurnEnd() {
-  // What a stream adds now, the application sees in the next turn.
+  // The application sees the work of these callbacks only in the next turn, so request one.
   if (session_.Deliver()) connection_.reactor().RequestTurn();
   session_.Fill(connection_.output(), rpc::kHighWaterBytes);
   output_full_ = connection_.output().size() >= rpc::kHighWaterBytes;
@@ -72,9 +72,9 @@ bool Http2ServerConnection::OnRoom() {
   return false;
 }
 
-// ---- time, and the end
+// ---- timeouts and draining
 
-// A stream of events needs no timer here.
+// The timer stays off while the connection only carries streamed responses.
 void Http2ServerConnection::ArmTick() {
   const bool waits = idle_since_ || leaving_ == Leaving::kNotified ||
                      session_.partial_messages() > 0 || session_.finishing_calls() > 0;
@@ -85,7 +85,7 @@ void Http2ServerConnection::OnTick() {
   const Instant now = connection_.reactor().now();
   session_.EndStalledMessages(now - kRequestTime);
   session_.EndStalledFinishes(now - session_.environment().limits.finish_stall_timeout);
-  if (leaving_ == Leaving::kNotified) TakeNoMore();
+  if (leaving_ == Leaving::kNotified) SendFinalGoaway();
   if (idle_since_ && now - *idle_since_ >= kIdleTime) GoAway();
   ArmTick();
 }
@@ -97,7 +97,7 @@ void Http2ServerConnection::GoAway() {
   for (const auto& stream : session_.streams()) static_cast<Http2Request&>(*stream).GoAway();
 }
 
-void Http2ServerConnection::TakeNoMore() {
+void Http2ServerConnection::SendFinalGoaway() {
   leaving_ = Leaving::kLast;
   session_.SendDrainGoaway();
   for (const auto& stream : session_.streams()) static_cast<Http2Request&>(*stream).GoAway();

@@ -54,7 +54,7 @@ class Http2ServerConnection final : public stream::Talk,
   bool MoveTo(reactor::Reactor&) override { return false; }
   void SetReading(bool reading) override;
 
-  void TakeNoMore();
+  void SendFinalGoaway();
   void OnTick();
   void ArmTick();
 

@@ -31,11 +31,11 @@ struct Request {
   }
   // Returns the first header with this name, or an empty string.
   std::string_view Header(std::string_view lower_case_name) const;
-  // Whether the content type is this one, in any case and with any parameters.
+  // Returns true if the content type starts with `type`, ignoring case, so parameters may follow.
   bool HasType(std::string_view type) const;
-  // Whether the client waits for "100 Continue" before it sends the body.
+  // Returns true if the client waits for "100 Continue" before it sends the body.
   bool expects_continue() const;
-  // Whether a proxy has added forwarding headers.
+  // Returns true if a proxy has added forwarding headers.
   bool is_forwarded() const {
     return std::ranges::any_of(headers, [](const auto& header) {
       const std::string& name = header.first;

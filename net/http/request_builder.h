@@ -25,7 +25,7 @@ class RequestBuilder {
 
   void SetMethod(std::string_view method) { request_.method = method; }
   bool AddTarget(std::string_view part);
-  // Add a piece of a header's name, then of its value.
+  // AddName and AddValue append a fragment of the current header's name or value.
   bool AddName(std::string_view part);
   bool AddValue(std::string_view part);
   // Adds a whole header, as HTTP/2 delivers them. Joins the cookies that HTTP/2 sends separately.

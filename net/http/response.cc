@@ -10,7 +10,8 @@
 namespace belfry::http {
 namespace {
 
-// `length_header` is empty or ends before its value.
+// `length_header` is a header name with its ": ", and `length` is the value. An empty
+// `length_header` omits the line.
 void WriteHead(const Response& response, std::string_view length_header, std::string_view length,
                bool keep_alive, rpc::ByteChain& out) {
   fmt::memory_buffer head;
@@ -47,7 +48,7 @@ void BeginStream(const Response& response, bool keep_alive, bool chunked, rpc::B
 namespace {
 
 void FrameChunk(size_t size, bool chunked, rpc::ByteChain& out, const auto& append) {
-  // An empty one would be the end.
+  // An empty chunk would terminate the stream.
   if (size == 0) return;
   if (chunked) out.Append(fmt::format("{:x}\r\n", size));
   append();

@@ -26,7 +26,7 @@ struct Response {
 // With `keep_alive`, another request may follow. With `head`, the body is left out.
 void Write(const Response& response, bool keep_alive, bool head, rpc::ByteChain& out);
 
-// Begins a response of unknown length: its parts follow, each by WriteChunk.
+// Begins a response of unknown length. Write each part with WriteChunk.
 void BeginStream(const Response& response, bool keep_alive, bool chunked, rpc::ByteChain& out);
 void WriteChunk(std::string_view part, bool chunked, rpc::ByteChain& out);
 void WriteChunk(const Ref<const rpc::SharedBytes>& part, bool chunked, rpc::ByteChain& out);

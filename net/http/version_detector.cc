@@ -21,7 +21,7 @@ VersionDetector::VersionDetector(const ConnectionContext& context, stream::Conne
 
 void VersionDetector::OnInput(std::string_view bytes) {
   bytes_ += bytes;
-  // Too few bytes to tell.
+  // Wait for more bytes while the input could still become the HTTP/2 preface.
   if (bytes_.size() < kPreface.size() && kPreface.starts_with(bytes_)) return;
   std::unique_ptr<stream::Talk> client;
   if (bytes_.starts_with(kPreface)) {

@@ -17,13 +17,14 @@
 namespace belfry::http {
 namespace {
 
-// For the client to take what is left, and the close frame.
+// The time that the client has to read the remaining output and the close frame.
 constexpr Duration kClosingTime = std::chrono::seconds(5);
-// Beyond what a handler sends while writable(), which may be one message of any size.
+// The limit on unread output. The largest frame so far is allowed on top, because a handler may
+// send one message of any size while writable() is true.
 constexpr size_t kOutputBytesMax = 4 << 20;
 constexpr uint16_t kTryAgainLater = 1013;
 
-bool HeaderNames(const Request& request, std::string_view header, std::string_view token) {
+bool HeaderContains(const Request& request, std::string_view header, std::string_view token) {
   const std::string_view value = request.Header(header);
   return absl::AsciiStrToLower({value.data(), value.size()}).find(token) != std::string::npos;
 }
@@ -48,8 +49,9 @@ std::string WebSocketFrame(uint8_t opcode, std::string_view payload) {
 Response AnswerToWebSocket(const Request& request) {
   constexpr size_t kKeyBytes = 24;
   constexpr std::string_view kGuid = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-  const bool upgrades = request.method == "GET" && HeaderNames(request, "upgrade", "websocket") &&
-                        HeaderNames(request, "connection", "upgrade");
+  const bool upgrades = request.method == "GET" &&
+                        HeaderContains(request, "upgrade", "websocket") &&
+                        HeaderContains(request, "connection", "upgrade");
   if (!upgrades || request.Header("sec-websocket-version") != "13") {
     Response response = Response::Refusal(
         426,
@@ -105,7 +107,8 @@ struct WebSocket::Callbacks {
     if (!wslay_is_ctrl_frame(message->opcode)) {
       socket.message_bytes_ = 0;
     } else {
-      // The frame's header, with its mask.
+      // A control frame is not part of the message. Subtract its payload and its 6 bytes of header
+      // and mask.
       socket.message_bytes_ -= std::min(socket.message_bytes_, message->msg_length + 6);
     }
     if (socket.closed_) return;
@@ -142,7 +145,7 @@ void WebSocket::SetLimits(const Limits& limits) {
   wslay_event_config_set_max_recv_msg_length(wslay_.get(), limits.message_bytes_max);
 }
 
-// ---- in
+// ---- input
 
 void WebSocket::OnInput(std::string_view bytes) {
   if (closed_) return;
@@ -151,7 +154,8 @@ void WebSocket::OnInput(std::string_view bytes) {
   const bool failed = wslay_event_recv(wslay_.get()) != 0;
   input_ = {};
   if (closed_) return;
-  // Pongs, and the close that answers the client's or a malformed frame.
+  // Send what wslay has queued: pongs, and the close frame that answers the client's close or a
+  // malformed frame.
   wslay_event_send(wslay_.get());
   if (failed || wslay_event_want_read(wslay_.get()) == 0) End();
 }
@@ -167,7 +171,7 @@ void WebSocket::OnSilence() {
   silence_timer_.StartOnce(silence_ - silent_for % silence_);
 }
 
-// ---- out
+// ---- output
 
 std::string WebSocket::FrameOf(std::string_view text) {
   return WebSocketFrame(WSLAY_TEXT_FRAME, text);
@@ -202,7 +206,7 @@ bool WebSocket::OnRoom() {
   return true;
 }
 
-// ---- the end
+// ---- closing
 
 bool WebSocket::Evict() {
   if (!closed_) handler_->OnEvicted();

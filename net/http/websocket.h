@@ -2,7 +2,7 @@
 //
 // The server's end of a WebSocket (RFC 6455) that carries text. wslay reads and checks the frames,
 // and answers pings and closes. Data frames are written straight to the output, so that one frame
-// can serve many sockets. No extensions.
+// can serve many sockets. Extensions are not supported.
 //
 // Threads: Confined to the connection's reactor. Ownership: owned by the connection; owns its
 // handler.
@@ -101,7 +101,7 @@ class WebSocket final : public stream::Talk {
   Instant heard_at_;
   reactor::Timer silence_timer_;
   size_t largest_frame_ = 0;
-  // Received since the last whole message.
+  // The number of bytes received since the last complete message.
   size_t message_bytes_ = 0;
   mutable bool was_full_ = false;
   bool closed_ = false;

@@ -8,7 +8,7 @@
 namespace belfry::reactor {
 
 uint64_t Accounts::Holding::rank() const {
-  // Each second of a stall counts as much as the size again, up to this limit.
+  // Each second of a stall adds the account's size to the rank once more, up to this limit.
   constexpr Duration kCountedMax = std::chrono::seconds(10);
   const Duration weight = std::chrono::seconds(1) + std::min(stalled, kCountedMax);
   return bytes * static_cast<uint64_t>(weight / std::chrono::milliseconds(100));
@@ -32,7 +32,8 @@ size_t Accounts::held_bytes() const {
 }
 
 std::vector<Accounts::Holding> Accounts::Survey(Instant now) {
-  // An older survey says nothing about what happened in between.
+  // Stalls are tracked only across closely spaced surveys, because an account may have made
+  // progress during a longer gap.
   const bool follows = now - std::exchange(surveyed_at_, now) <= std::chrono::seconds(2);
   std::vector<Holding> holdings;
   for (Account* const account : accounts_) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The memory that a reactor's client connections hold. Nothing is counted as bytes come and go: a
-// survey asks each connection.
+// Tracks the memory that a reactor's client connections hold. Bytes are not counted as they come
+// and go; instead, a survey polls each connection.
 //
 // Threads: Confined to the reactor, except for Pause. Ownership: an account removes itself before
 // it is destroyed. Units: bytes.
@@ -20,11 +20,11 @@ namespace belfry::reactor {
 
 class Account {
  public:
-  // Unsent output and unfinished requests. Bytes that it shares with others count in full.
+  // Returns the size of unsent output and incomplete requests. Shared buffers count in full.
   virtual size_t held_bytes() const = 0;
   virtual const std::string& peer_address() const = 0;
-  // Ends the connection, or its largest stream, with NODE_MEMORY. Returns what it still holds. If
-  // that is 0, the account may have been destroyed.
+  // Ends the connection, or its largest stream, with NODE_MEMORY. Returns the bytes still held. If
+  // the result is 0, the account may have been destroyed.
   virtual size_t Evict() = 0;
 
  protected:
@@ -34,7 +34,7 @@ class Account {
   friend class Accounts;
 
   size_t slot_ = 0;
-  // As of the last survey, and since when that has not decreased.
+  // The bytes held at the last survey, and the time since which that number has not decreased.
   size_t surveyed_bytes_ = 0;
   Instant stalled_since_{};
 };
@@ -47,7 +47,7 @@ class Accounts {
   struct Holding {
     Account* account = nullptr;
     size_t bytes = 0;
-    // For how long the surveys have seen it free nothing.
+    // How long the account has freed nothing, according to the surveys.
     Duration stalled{0};
 
     // The highest rank is evicted first.
@@ -59,7 +59,8 @@ class Accounts {
 
   size_t size() const { return accounts_.size(); }
   size_t held_bytes() const;
-  // Call it several times a second while memory is short, because only surveys detect stalls.
+  // Returns the accounts that hold at least kSmallBytes. Call it several times a second while
+  // memory is short, because only surveys detect stalls.
   std::vector<Holding> Survey(Instant now);
   // Evicts these accounts by rank until `bytes` are freed. `announce` runs before each eviction.
   static void Evict(std::vector<Holding> holdings, size_t bytes,

@@ -26,13 +26,13 @@ template struct DescriptorAccess<&Service::epoll_fd_, &Service::timer_fd_>;
 Reactor::Context::Context(Reactor& reactor) : reactor_(reactor) {
   auto& service = asio::use_service<Service>(io_);
   const ServiceDescriptors descriptors = DescriptorsOf(service);
-  // Asio would do without a timerfd, but then its epoll descriptor would not report timers.
+  // Asio can work without a timerfd, but then its epoll descriptor would not report timers.
   if (descriptors.timer < 0) throw std::system_error(EMFILE, std::generic_category(), "timerfd");
   if (!reactor.Add(descriptors.epoll, EPOLLIN, *this)) {
     throw std::system_error(errno, std::generic_category(), "epoll");
   }
   service.init_task();
-  // A new context has woken itself.
+  // Consume the wake-up that a new context signals to itself.
   io_.poll();
 }
 
@@ -47,7 +47,8 @@ void Reactor::Context::NoteCancelled() {
 
 void Reactor::Context::Poll() {
   has_handlers_ = false;
-  // Handlers that only free memory do not count, so that they can never pile up.
+  // Handlers of cancelled operations only free memory. They are exempt from the limit, so that they
+  // cannot pile up.
   const size_t most = kEventsPerTurn + std::exchange(cancelled_, 0);
   for (size_t handlers = 0; handlers < most; ++handlers) {
     if (io_.poll_one() == 0) return;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A reactor's asio::io_context, which does its timers, accepting and connecting. The reactor waits
-// for the context's epoll descriptor together with its established connections, and runs the
-// handlers when that is readable (ADR 0033).
+// A reactor's asio::io_context, which handles timers, accepts and connects. The reactor polls the
+// context's epoll descriptor together with its established connections, and runs the handlers when
+// the descriptor is readable (ADR 0033).
 //
-// Threads: Confined to its reactor. Fails: the constructor throws std::system_error if the system
-// gives no descriptors.
+// Threads: Confined to its reactor. Fails: the constructor throws std::system_error if no file
+// descriptors are available.
 #pragma once
 
 #include <cstddef>
@@ -24,12 +24,14 @@ class Reactor::Context final : private Reactor::Watched {
 
   IoExecutor executor() { return io_.get_executor(); }
 
-  // After starting an operation that may complete at once, which the descriptor does not report.
+  // Call after starting an operation that may complete immediately, because the descriptor does not
+  // report such a completion.
   void RunNextTurn();
-  // After cancelling an operation. Its handler only frees memory, and can wait for others.
+  // Call after cancelling an operation. Its handler only frees memory, so such handlers run in
+  // batches.
   void NoteCancelled();
 
-  // Once in each turn.
+  // The reactor calls this once per turn.
   void RunHandlers() {
     if (has_handlers_) Poll();
   }
@@ -41,7 +43,7 @@ class Reactor::Context final : private Reactor::Watched {
   Reactor& reactor_;
   bool has_handlers_ = false;
   size_t cancelled_ = 0;
-  // Without Asio's locks: only the holder of the reactor's turn uses it.
+  // Asio's locking is disabled, because only the thread that runs the reactor's turn uses `io_`.
   asio::io_context io_{ASIO_CONCURRENCY_HINT_UNSAFE};
   asio::executor_work_guard<IoExecutor> work_{io_.get_executor()};
 };

@@ -13,7 +13,7 @@ NarrowPaths& NarrowPaths::OfProcess() {
 }
 
 size_t NarrowPaths::PacketBytes(std::string_view host, Instant now) {
-  // Nearly always there are none.
+  // Skip the lock in the common case that no path was ever narrowed.
   if (found() == 0) return 0;
   MutexLock lock(mutex_);
   const auto path = paths_.find(host);
@@ -26,7 +26,7 @@ size_t NarrowPaths::PacketBytes(std::string_view host, Instant now) {
 void NarrowPaths::Narrow(std::string_view host, size_t packet_bytes, Instant now) {
   MutexLock lock(mutex_);
   const auto known = paths_.find(host);
-  // Another connection has found out before.
+  // Another connection has already reported this loss.
   if (known != paths_.end() && known->second.packet_bytes != packet_bytes) return;
   const size_t next = packet_bytes == 0 ? kFirstBytes : std::max(packet_bytes / 2, kLeastBytes);
   if (known == paths_.end() && paths_.size() >= kHostsMax) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which reactor a new connection goes to: the one that has the fewest. But the first few stay
-// together, because a message that crosses to another reactor costs a second turn, and a wake-up
-// unless its own reactor takes that turn (Reactor::WakeOrServe).
+// Assigns a new connection to the reactor with the fewest connections. The first few connections
+// share reactor 0, because a message that crosses to another reactor costs a second turn, and also
+// a wake-up unless the sending thread runs that turn (Reactor::WakeOrServe).
 //
 // Threads: any.
 #pragma once
@@ -11,10 +11,11 @@
 
 namespace belfry::reactor {
 
-// Two application servers that have one connection to publish and one to subscribe.
+// Enough for two application servers, each with one connection to publish and one to subscribe.
 inline constexpr size_t kConnectionsTogether = 4;
 
-// load(i): how many the reactor i has. At least one reactor.
+// Returns the reactor's index. `load(i)` returns the number of connections on reactor i. Requires
+// at least one reactor.
 template <class Load>
 size_t PlaceOfNext(size_t reactors, Load load) {
   if (load(0) < kConnectionsTogether) return 0;

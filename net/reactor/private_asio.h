@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Asio as this directory uses it. Only its .cc files include this header, so no other target
-// compiles Asio.
+// Includes and configures Asio for this directory. Only the directory's .cc files include this
+// header, so no other target compiles Asio.
 #pragma once
 
-// An application may link the client library statically beside another version of Asio. With other
-// names, the linker never takes one's inline functions for the other's.
+// An application may link the client library statically beside another version of Asio. Renaming
+// the symbols keeps the linker from mixing the inline functions of the two versions.
 // NOLINTBEGIN(readability-identifier-naming)
 #define asio belfry_asio
 #define asio_signal_handler belfry_asio_signal_handler
@@ -37,7 +37,7 @@ namespace belfry::reactor {
 // The default executor is type-erased, which costs memory in each object and time in each handler.
 using IoExecutor = asio::io_context::executor_type;
 using Tcp = asio::ip::tcp;
-// TCP, or a Unix socket.
+// A protocol that covers both TCP and Unix sockets.
 using Stream = asio::generic::stream_protocol;
 using StreamSocket = asio::basic_stream_socket<Stream, IoExecutor>;
 

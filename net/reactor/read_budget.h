@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How much the connections of one reactor read in a turn. Each gets a fair share. After a turn of
-// many small writes they also read their backlog, for about as long as those writes took: the next
-// writes then carry more messages each, and a write costs the same for one message as for ten.
+// Limits how much the connections of one reactor read in a turn. Each connection gets a fair share.
+// After a turn of many small writes they also read their backlog, for about as long as those writes
+// took: the next writes then carry more messages each, and a write costs the same for one message
+// as for ten.
 //
 // Threads: Confined to its reactor. Units: bytes.
 #pragma once
@@ -18,19 +19,21 @@ namespace belfry::reactor {
 
 class ReadBudget {
  public:
-  // Of a connection in a turn.
+  // The fair share: the number of reads per connection and turn.
   static constexpr int kFairReads = 2;
   static constexpr int kManyWrites = 128;
 
-  // Of all connections in a turn, beyond their fair shares. 0: no backlog is read.
+  // The most that all connections together read in a turn beyond their fair shares. Zero disables
+  // backlog reads.
   size_t backlog_bytes_max() const { return backlog_bytes_max_; }
   void set_backlog_bytes_max(size_t bytes) { backlog_bytes_max_ = bytes; }
   bool wants_backlog() const { return backlog_time_ > Duration(0); }
 
-  // For a loop that uses what it has read after each turn: fewer connections get to read in a turn
-  // if they bring more than this, so that their bytes are still in the cache. 0: no limit.
+  // Sets the target input per turn, for a loop that processes its input after each turn. If the
+  // connections deliver more, fewer of them read in each turn, so that their bytes are still in the
+  // CPU cache. Zero means no limit.
   void set_turn_bytes(size_t bytes) { turn_bytes_ = bytes; }
-  // For the next turn, going by the last one.
+  // Returns how many connections may read in the next turn, based on the last turn's input.
   int TakeConnectionsMax(int most) {
     const size_t bytes = std::exchange(read_bytes_, 0);
     const size_t connections = std::exchange(readers_, 0);
@@ -40,12 +43,13 @@ class ReadBudget {
   }
 
   struct Read {
-    int number = 1;  // of this connection in this turn
+    int number = 1;  // counts this connection's reads in this turn
     size_t bytes = 0;
     size_t buffer_bytes = 0;
     int fair_reads = kFairReads;
   };
-  // Whether the connection reads again after this read. `turn`: when the turn began.
+  // Returns true if the connection should read again after `read`. `turn` is the time at which the
+  // turn began.
   bool ReadsAgain(const Read& read, const Clock& clock, Instant turn) {
     read_bytes_ += read.bytes;
     readers_ += read.number == 1 ? 1 : 0;
@@ -61,7 +65,7 @@ class ReadBudget {
     ++writes_;
     wrote_much_ = wrote_much_ || bytes >= kLargeWriteBytes;
   }
-  // `write_time` matters only after kManyWrites.
+  // `write_time` is used only if the turn had at least kManyWrites writes.
   void EndTurn(Duration write_time) {
     backlog_bytes_ = 0;
     const int writes = std::exchange(writes_, 0);
@@ -80,7 +84,7 @@ class ReadBudget {
   size_t backlog_bytes_max_ = 0;
   size_t turn_bytes_ = 0;
   Duration backlog_time_{0};
-  // Of this turn.
+  // The remaining fields describe the current turn.
   size_t read_bytes_ = 0;
   size_t readers_ = 0;
   size_t backlog_bytes_ = 0;

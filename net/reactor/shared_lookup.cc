@@ -16,7 +16,7 @@ SharedLookup::Ticket SharedLookup::Ask(Reactor& reactor, const std::string& addr
 }
 
 void SharedLookup::Answer(const NameLookup::Addresses& addresses) {
-  // Who asks from now on asks again.
+  // A later Ask, even from one of these callbacks, starts a new lookup.
   lookup_.reset();
   for (const auto& waiting : std::exchange(waiting_, {})) {
     if (const Ticket ticket = waiting.lock()) (*ticket)(addresses);

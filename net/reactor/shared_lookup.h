@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One name that many connections look up at the same moment, as after a restart of the server
-// behind it: they share one look-up and its answer, instead of a thread each.
+// Coalesces concurrent lookups of one name, as after a restart of the server with that name. The
+// connections share one lookup and its result, instead of using a thread each.
 //
-// Threads: Confined to its reactor. Ownership: it outlives the connections that ask. Fails: as
-// NameLookup.
+// Threads: Confined to its reactor. Ownership: the object outlives the connections that call Ask.
+// Fails: as NameLookup.
 #pragma once
 
 #include <memory>
@@ -21,15 +21,15 @@ class SharedLookup {
  public:
   using Ticket = std::shared_ptr<const NameLookup::OnAnswer>;
 
-  // The answer comes in a later turn, once, and only while the ticket is held. The address is
-  // always the same.
+  // `on_answer` runs once, in a later turn, and only if the ticket is still held. Every call must
+  // pass the same address.
   [[nodiscard]] Ticket Ask(Reactor& reactor, const std::string& address,
                            NameLookup::OnAnswer on_answer);
 
  private:
   void Answer(const NameLookup::Addresses& addresses);
 
-  // While somebody waits.
+  // Set while a lookup is in progress.
   std::optional<NameLookup> lookup_;
   std::vector<std::weak_ptr<const NameLookup::OnAnswer>> waiting_;
 };

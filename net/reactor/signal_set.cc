@@ -29,7 +29,7 @@ struct SignalSet::State {
     });
   }
 
-  // What the process did with each signal before, such as ignoring it under nohup.
+  // The previous disposition of each signal, such as SIG_IGN under nohup.
   std::map<int, struct sigaction> before;
   // As in the kernel, a signal that arrives again before it was taken counts once.
   std::set<int> arrived;
@@ -54,7 +54,7 @@ std::optional<int> SignalSet::Wait(Duration at_most) {
   while (state.arrived.empty() && state.io.run_one_until(deadline) != 0) {
   }
   state.Mask(SIG_BLOCK);
-  // Last, so that no signal stays in Asio's pipe, where Poll would not see it.
+  // Drain Asio's pipe after blocking the signals, because Poll would miss a signal left there.
   state.io.poll();
   if (state.arrived.empty()) return std::nullopt;
   return state.arrived.extract(state.arrived.begin()).value();

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Signals as events of one thread, through asio::signal_set. The signals are blocked in every
-// thread except while this one waits, so they interrupt no other system call.
+// Delivers signals as events to one thread, through asio::signal_set. The signals are blocked in
+// every thread except while this one waits, so they interrupt no other system call.
 //
-// Lifecycle: construct before any other thread starts, which then inherits the block. The signals
-// stay blocked after the destructor. Threads: Confined to the constructing thread. Fails: the
-// constructor throws std::system_error if the system gives no descriptors.
+// Lifecycle: construct before any other thread starts, so that all threads inherit the signal mask.
+// The signals stay blocked after the destructor. Threads: Confined to the constructing thread.
+// Fails: the constructor throws std::system_error if no file descriptors are available.
 #pragma once
 
 #include <poll.h>
@@ -26,12 +26,12 @@ class SignalSet {
   SignalSet(const SignalSet&) = delete;
   SignalSet& operator=(const SignalSet&) = delete;
 
-  // The next signal, or none within the time.
+  // Returns the next signal, or nullopt if no signal arrives within `at_most`.
   std::optional<int> Wait(Duration at_most);
-  // After Wait has returned none: poll(2), which a signal ends early. For standard input and
-  // output, which Asio would make non-blocking for the shell, too.
+  // Like poll(2), but returns early on a signal. Call only after Wait has returned nullopt. Meant
+  // for standard input and output, which Asio would make non-blocking for the shell too.
   void Poll(std::span<pollfd> descriptors, std::optional<Duration> at_most);
-  // From now on the signals do what they did before the constructor.
+  // Unblocks the signals, and restores the dispositions that they had before the constructor.
   void Release();
 
  private:

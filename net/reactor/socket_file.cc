@@ -13,7 +13,7 @@
 namespace belfry::reactor {
 namespace {
 
-// 0: there is no such file.
+// Returns 0 if the file does not exist.
 ino_t InodeOf(const std::string& path) {
   struct stat file = {};
   return lstat(path.c_str(), &file) == 0 ? file.st_ino : 0;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The file of a listening Unix socket, which the system leaves behind when its process is killed.
+// Owns the file of a listening Unix socket. A process that is killed leaves this file behind.
 //
-// Lifecycle: RemoveStale, bind, then construct. The destructor removes the file, unless another has
-// taken its place. Threads: Confined.
+// Lifecycle: RemoveStale, bind, then construct. The destructor removes the file, unless another
+// file has replaced it. Threads: Confined.
 #pragma once
 
 #include <sys/types.h>
@@ -16,8 +16,8 @@ namespace belfry::reactor {
 
 class SocketFile {
  public:
-  // Removes a socket on which nobody listens. Fails if the path is taken: ALREADY_EXISTS by a
-  // listener, FAILED_PRECONDITION by another kind of file.
+  // Removes a socket file that has no listener. Fails with ALREADY_EXISTS if the socket has a
+  // listener, and with FAILED_PRECONDITION if the path is another kind of file.
   static Status RemoveStale(const std::string& path);
 
   explicit SocketFile(std::string path);

@@ -10,7 +10,7 @@ namespace belfry::reactor {
 
 namespace {
 
-// Long timers are due on a grid, up to 2 ms late, so that the heartbeats of many connections
+// Long timers are rounded up to a multiple of 2 ms, so that the heartbeats of many connections
 // share one wake-up.
 Instant DueAfter(Duration after) {
   constexpr Duration kLong = std::chrono::milliseconds(500);
@@ -23,7 +23,7 @@ Instant DueAfter(Duration after) {
 
 }  // namespace
 
-// One for each start, so that a timer that is not active holds nothing of Asio.
+// Each start allocates a Wait, so that an inactive timer holds no Asio state.
 struct Timer::Wait {
   Wait(Timer& of, Instant due) : owner(&of), timer(of.reactor_.context().executor(), due) {}
   ~Wait() {
@@ -74,7 +74,7 @@ void Timer::Arm(Duration after) {
 void Timer::OnDue() {
   wait_ = nullptr;
   if (period_ > Duration(0)) Arm(period_);
-  // Held here, because the callback may destroy this timer.
+  // Keep the callback alive, because it may destroy this timer.
   const std::shared_ptr<const std::function<void()>> callback = callback_;
   (*callback)();
 }

@@ -11,13 +11,14 @@
 namespace belfry::reactor {
 namespace {
 
-// With MSG_DONTWAIT, a send ends within the submission, also if the socket is full.
+// With MSG_DONTWAIT, a send completes during the submission, even if the socket is full.
 constexpr int kFlags = MSG_NOSIGNAL | MSG_DONTWAIT;
 
 class UringWrites final : public WriteBatch {
  public:
   UringWrites() : open_(io_uring_queue_init(kWritesMax, &ring_, 0) == 0) {
-    // It came with Linux 5.12. Earlier kernels may leave a send to a worker thread.
+    // This feature flag indicates Linux 5.12 or later. Earlier kernels may leave a send to a worker
+    // thread.
     if ((ring_.features & IORING_FEAT_NATIVE_WORKERS) == 0) Close();
   }
   ~UringWrites() override { Close(); }
@@ -31,7 +32,8 @@ class UringWrites final : public WriteBatch {
     for (size_t i = 0; i < writes.size(); ++i) Queue(writes[i], messages_.at(i));
     const int submitted = io_uring_submit(&ring_);
     for (int left = submitted; left > 0; --left) TakeResult();
-    // The rest must never be submitted, because their transmitters write them now.
+    // The remaining entries must never be submitted, because their transmitters now write the same
+    // bytes themselves.
     if (submitted != static_cast<int>(writes.size())) Close();
   }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A WriteBatch over io_uring. Only the broker has it, so that clients do not link liburing.
+// A WriteBatch over io_uring. Only the broker uses it, so that clients do not link liburing.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,7 @@
 
 namespace belfry::reactor {
 
-// Null: the kernel has no io_uring, or does not allow it.
+// Returns null if io_uring is unavailable or forbidden, or the kernel is older than Linux 5.12.
 std::unique_ptr<WriteBatch> OpenUringWrites();
 
 }  // namespace belfry::reactor

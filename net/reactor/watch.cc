@@ -12,35 +12,35 @@ Watch::~Watch() {
 
 bool Watch::Begin(int fd) {
   End();
-  // Mostly it is read first.
-  asked_ = EPOLLIN;
-  if (!reactor_.Add(fd, asked_, *this)) return false;
+  // The first wait is usually for input, so register for it right away.
+  registered_ = EPOLLIN;
+  if (!reactor_.Add(fd, registered_, *this)) return false;
   fd_ = fd;
   return true;
 }
 
 void Watch::End() {
-  waited_ = 0;
+  awaited_ = 0;
   if (fd_ >= 0) reactor_.Remove(std::exchange(fd_, -1), *this);
 }
 
 void Watch::Wait(uint32_t event) {
-  waited_ |= event;
-  if ((asked_ & event) != 0 || fd_ < 0) return;
-  asked_ |= event;
-  reactor_.Change(fd_, asked_, *this);
+  awaited_ |= event;
+  if ((registered_ & event) != 0 || fd_ < 0) return;
+  registered_ |= event;
+  reactor_.Change(fd_, registered_, *this);
 }
 
 bool Watch::Mute() {
-  if (fd_ < 0 || (waited_ & asked_ & kReadable) == 0) return false;
-  asked_ &= ~kReadable;
-  reactor_.Change(fd_, asked_, *this);
+  if (fd_ < 0 || (awaited_ & registered_ & kReadable) == 0) return false;
+  registered_ &= ~kReadable;
+  reactor_.Change(fd_, registered_, *this);
   return true;
 }
 
 void Watch::Unmute(bool readable) {
-  if ((waited_ & kReadable) == 0) return;
-  // The waiter's next wait asks the kernel again.
+  if ((awaited_ & kReadable) == 0) return;
+  // After OnReady, the waiter's next wait registers the descriptor for input again.
   readable ? OnReady(kReadable) : Wait(kReadable);
 }
 
@@ -49,20 +49,21 @@ void Watch::OnReady(uint32_t events) {
   bool gone = false;
   gone_ = &gone;
   for (const uint32_t event : {kWritable, kReadable}) {
-    if ((waited_ & event) == 0 || (events & (event | kBroken)) == 0) continue;
-    waited_ &= ~event;
+    if ((awaited_ & event) == 0 || (events & (event | kBroken)) == 0) continue;
+    awaited_ &= ~event;
     event == kReadable ? waiter_.OnReadable() : waiter_.OnWritable();
     if (gone) return;
   }
   gone_ = nullptr;
   if (fd_ < 0) return;
-  // What nobody waits for would be said in every turn. A break is always said, but at an edge once.
-  if (waited_ == 0 && (events & kBroken) != 0) {
-    asked_ = 0;
+  // Unregister events that nobody waits for, because epoll would report them in every turn. Errors
+  // and hang-ups cannot be unregistered, but edge-triggered mode reports them only once.
+  if (awaited_ == 0 && (events & kBroken) != 0) {
+    registered_ = 0;
     reactor_.Change(fd_, EPOLLET, *this);
-  } else if ((asked_ & events & ~waited_) != 0) {
-    asked_ = waited_;
-    reactor_.Change(fd_, asked_, *this);
+  } else if ((registered_ & events & ~awaited_) != 0) {
+    registered_ = awaited_;
+    reactor_.Change(fd_, registered_, *this);
   }
 }
 

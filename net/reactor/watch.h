@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// When an established connection can be read or written: says so once for each wait. Waiting again
-// from inside the answer costs no system call, which is why this does not use Asio (ADR 0033).
+// Reports when an established connection is readable or writable, once per wait. Waiting again from
+// inside the callback costs no system call, which is why this does not use Asio (ADR 0033).
 //
-// Lifecycle: Begin with a descriptor, End before that is closed; both any number of times. May be
-// destroyed at any moment, also from inside its answers. Threads: Confined to its reactor.
-// Ownership: the descriptor stays its owner's. Fails: Begin, if the kernel watches no more.
+// Lifecycle: Begin with a descriptor, and End before the descriptor is closed; both may be
+// repeated. A Watch may be destroyed at any time, even from inside its callbacks. Threads: Confined
+// to its reactor. Ownership: the caller owns the descriptor. Fails: Begin returns false if the
+// kernel cannot watch another descriptor.
 #pragma once
 
 #include <sys/epoll.h>
@@ -20,7 +21,7 @@ class Watch final : private Reactor::Watched {
  public:
   class Waiter {
    public:
-    // An error or the peer's end counts as either.
+    // An error or a hang-up counts as both readable and writable.
     virtual void OnReadable() {}
     virtual void OnWritable() {}
 
@@ -38,15 +39,15 @@ class Watch final : private Reactor::Watched {
   bool active() const { return fd_ >= 0; }
   int fd() const { return fd_; }
 
-  // Again while waiting is harmless.
+  // Repeating a call while its wait is pending has no effect.
   void WaitReadable() { Wait(kReadable); }
   void WaitWritable() { Wait(kWritable); }
-  bool waiting_writable() const { return (waited_ & kWritable) != 0; }
+  bool waiting_writable() const { return (awaited_ & kWritable) != 0; }
 
-  // For a thread that has borrowed the reactor and then waits for input by itself: until Unmute,
-  // input does not wake the loop. False: nobody waits for input.
+  // Keeps input from waking the loop until Unmute, for a thread that has borrowed the reactor and
+  // then polls for input itself. Returns false if no wait for input is pending.
   bool Mute();
-  // `readable`: the waiter hears of it now.
+  // If `readable` is true, notifies the waiter immediately.
   void Unmute(bool readable);
 
  private:
@@ -59,9 +60,9 @@ class Watch final : private Reactor::Watched {
   Reactor& reactor_;
   Waiter& waiter_;
   int fd_ = -1;
-  uint32_t waited_ = 0;
-  uint32_t asked_ = 0;    // what the kernel was asked for
-  bool* gone_ = nullptr;  // set when this goes while it answers
+  uint32_t awaited_ = 0;
+  uint32_t registered_ = 0;  // the events registered with epoll
+  bool* gone_ = nullptr;     // lets OnReady detect that a callback destroyed this object
 };
 
 }  // namespace belfry::reactor

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Writes to many sockets in one system call. With a call for each, every reader that wakes up can
-// take the processor from the writer.
+// Writes to many sockets in one system call. With one call per socket, every reader that wakes up
+// can preempt the writer.
 //
-// A batch only writes ahead: each transmitter still has its turn afterwards, in which it writes
-// what the batch has not, and learns of a full socket or an error.
+// A batch only writes ahead. Each transmitter still runs afterwards: it writes what the batch left
+// over, and detects a full socket or an error.
 //
 // Threads: Confined to its reactor.
 #pragma once
@@ -21,7 +21,7 @@ struct SocketWrite {
   int fd = -1;
   std::array<iovec, 8> pieces{};
   size_t count = 0;
-  // Gets the number of bytes that the socket has taken, if it has taken any.
+  // Receives the number of bytes that the socket accepted. Unchanged if the socket accepted none.
   size_t* written = nullptr;
 };
 
@@ -30,7 +30,7 @@ class WriteBatch {
   static constexpr size_t kWritesMax = 64;
 
   virtual ~WriteBatch() = default;
-  // In their order, and without waiting for room.
+  // Performs the writes in order, without blocking.
   virtual void Write(std::span<SocketWrite> writes) = 0;
 };
 

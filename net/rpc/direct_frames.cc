@@ -10,11 +10,11 @@
 namespace belfry::rpc {
 namespace {
 
-// Below the smallest frame size that a peer may ask for.
+// Stays below the smallest SETTINGS_MAX_FRAME_SIZE that a peer may set.
 constexpr size_t kFrameBytesMax = 8 << 10;
 constexpr size_t kHeadBytes = 9;
 
-// RFC 9113, section 4.1. DATA is type 0, and it has no flags.
+// Writes the header of a DATA frame: type 0, without flags (RFC 9113, section 4.1).
 void WriteHead(uint32_t bytes, uint32_t stream_id, char* head) {
   const auto write = [&head](uint32_t number, int width) {
     while (width-- > 0) *head++ = static_cast<char>(number >> (8 * width));

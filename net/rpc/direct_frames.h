@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Small DATA frames of one stream, written without nghttp2, whose scheduler costs more than the
-// rest of a delivery.
+// Writes small DATA frames of one stream without nghttp2, whose scheduler costs more than the rest
+// of a delivery.
 //
-// nghttp2 stays the owner of the send windows. A direct frame is written only if it fits them
-// together with all earlier ones. Before nghttp2 does anything else, Settle lets it send as many
-// bytes in frames that are thrown away. So it never sees input, or queues a frame, while its
-// windows are wrong.
+// nghttp2 still owns the send windows. A direct frame is written only if it fits the windows
+// together with all earlier direct frames. Before nghttp2 does anything else, Settle makes it send
+// the same number of bytes in frames that are discarded. Thus nghttp2 never sees input or queues a
+// frame while its windows are out of date.
 //
 // Threads: Confined to its session's reactor. Units: bytes.
 #pragma once
@@ -23,21 +23,24 @@ class Http2Stream;
 
 class DirectFrames {
  public:
-  // The stream has output, and nghttp2 waits to hear of it. False: another stream is direct.
+  // Makes `stream` the direct stream. Call when it has new output and nghttp2 has deferred its
+  // data. Returns false if another stream is direct.
   bool Offer(Http2Stream& stream) {
     if (stream_ == nullptr) stream_ = &stream;
     return stream_ == &stream;
   }
   bool active() const { return stream_ != nullptr; }
-  // Appends the stream's output as one frame, if it has any. False: that is nghttp2's to send.
+  // Appends the stream's output as one frame, if it has any. Returns false if nghttp2 must send the
+  // output instead.
   bool Write(nghttp2_session* native, ByteChain& output);
-  // Returns the stream to nghttp2. False: nghttp2 has not counted all bytes, and must send no more.
+  // Hands the stream back to nghttp2. Returns false if nghttp2 has not counted all bytes, in which
+  // case it must not send any more.
   [[nodiscard]] bool Settle(nghttp2_session* native);
-  // nghttp2 never runs again.
+  // Drops the state without settling. nghttp2 must not run afterwards.
   void Abandon() { *this = {}; }
 
-  // For nghttp2's callbacks. Not 0: the frame that it sends is thrown away, and has at most so many
-  // bytes.
+  // nghttp2's callbacks use these methods. While uncounted_bytes() is nonzero, the frame that
+  // nghttp2 sends is discarded, and may carry at most that many bytes.
   size_t uncounted_bytes() const { return uncounted_bytes_; }
   void OnCounted(size_t bytes) { uncounted_bytes_ -= bytes; }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The receive window of a stream, which doubles while it keeps a backlog from a reactor that wants
-// to read one (reactor::ReadBudget). A paused stream holds as many bytes as its window, so all
-// streams of a server grow from one allowance, and return their part when they end.
+// The receive window of a stream. The window doubles while it holds back a backlog that the reactor
+// wants to read (reactor::ReadBudget). A paused stream buffers up to a full window, so all streams
+// of a server draw their growth from one allowance, and return their share when they end.
 //
 // Threads: Confined to its stream's reactor; the allowance is Thread-safe. Units: bytes.
 #pragma once
@@ -29,13 +29,13 @@ class GrowingWindow {
 
   size_t bytes() const { return bytes_; }
 
-  // The handler has taken so many bytes. True: the window has grown.
+  // Records that the handler has consumed `bytes`. Returns true if the window has grown.
   bool OnTaken(size_t bytes, reactor::Reactor& reactor) {
     const reactor::ReadBudget& budget = reactor.read_budget();
     if (!budget.wants_backlog() || 2 * bytes_ > budget.backlog_bytes_max()) return false;
     if (std::exchange(turn_, reactor.turns()) != reactor.turns()) taken_in_turn_ = 0;
     taken_in_turn_ += bytes;
-    // nghttp2 returns a window only when half of it is used.
+    // nghttp2 sends a window update only when half of the window is used.
     if (taken_in_turn_ < bytes_ / 2) return false;
     size_t left = allowance_->load(std::memory_order_relaxed);
     do {

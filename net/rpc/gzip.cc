@@ -11,10 +11,10 @@
 namespace belfry::rpc {
 namespace {
 
-// Added to zlib's window bits.
+// Adding this to zlib's window bits selects the gzip format.
 constexpr int kGzipOnly = 16;
 
-// Setting one up costs more than compressing a small message.
+// Each thread reuses one Deflater, because the setup costs more than compressing a small message.
 struct Deflater {
   Deflater() {
     constexpr int kMemoryLevel = 8;
@@ -66,7 +66,7 @@ StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max) {
     if (plain.size() > bytes_max) return MakeStatus(StatusCode::kOutOfRange, "too large");
     if (result != Z_STREAM_END) continue;
     if (stream.avail_in == 0) return plain;
-    // Several gzip files, one after the other, are one (RFC 1952, 2.2).
+    // A gzip file may consist of several concatenated members (RFC 1952, 2.2).
     inflateReset(&stream);
   }
 }

@@ -15,7 +15,8 @@ namespace belfry::rpc {
 
 std::string Gzip(std::string_view bytes);
 
-// OUT_OF_RANGE as soon as the result exceeds `bytes_max`. INVALID_ARGUMENT: the bytes are not gzip.
+// Fails with OUT_OF_RANGE as soon as the result exceeds `bytes_max`, and with INVALID_ARGUMENT if
+// the bytes are not gzip or are incomplete.
 StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max);
 
 }  // namespace belfry::rpc

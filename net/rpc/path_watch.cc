@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/rpc/path_watch.h"
 
-// Not netinet/tcp.h, whose tcp_info lacks the newer fields.
+// The tcp_info of netinet/tcp.h lacks the newer fields.
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -16,10 +16,10 @@
 namespace belfry::rpc {
 namespace {
 
-// By then the kernel has sent the data three times.
-constexpr int kRepeatedMin = 2;
-// Data that has been stuck for so long is not waited for when the connection ends.
-constexpr Duration kHopeless = std::chrono::seconds(3);
+// After two retransmissions, the kernel has sent the data three times.
+constexpr int kRetransmitsMin = 2;
+// If data has been stuck for this long, closing the connection resets it instead of waiting.
+constexpr Duration kAbortAfterStuck = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -40,17 +40,17 @@ bool PathWatch::Look(Instant now) {
   }
   const Received before = std::exchange(
       received_, {info.tcpi_data_segs_in, info.tcpi_rcv_ooopack, info.tcpi_bytes_received});
-  // After a reset nothing is under way, and what was known of the path stays.
+  // After a reset nothing is in flight, so keep the earlier findings about the path.
   if (info.tcpi_unacked == 0) return false;
   if (info.tcpi_retransmits == 0) return true;
   const Instant sent = now - std::chrono::milliseconds(info.tcpi_last_data_sent);
-  // A packet with data that acknowledges nothing new counts in the second alone.
+  // A data packet that acknowledges nothing new updates only tcpi_last_data_recv.
   const Instant heard =
       now - std::chrono::milliseconds(std::min(info.tcpi_last_ack_recv, info.tcpi_last_data_recv));
-  // The stuck data was repeated then, perhaps not for the first time.
+  // `sent` is the latest retransmission of the stuck data, which may not be the first.
   if (!stuck_since_) stuck_since_ = sent;
   if (!heard_ && (heard > *stuck_since_ || info.tcpi_sacked != 0)) heard_ = heard;
-  // The peer repeats data that is here already, so it lacks the acknowledgements, which are small.
+  // If the peer retransmits data that has already arrived, even our small ACKs are being lost.
   is_cut_ = is_cut_ || (received_.segments != before.segments && received_.bytes == before.bytes &&
                         received_.out_of_order == before.out_of_order);
   const bool is_overdue = now - sent > 2 * std::chrono::microseconds(info.tcpi_rtt);
@@ -59,14 +59,14 @@ bool PathWatch::Look(Instant now) {
                         info.tcpi_bytes_acked + reactor::NarrowPaths::kLeastBytes;
   loses_large_packets_ =
       !is_cut_ && (loses_large_packets_ ||
-                   (others_arrive && is_large && info.tcpi_retransmits >= kRepeatedMin));
+                   (others_arrive && is_large && info.tcpi_retransmits >= kRetransmitsMin));
   return true;
 }
 
 void PathWatch::Finish(Instant now) {
   Look(now);
   if (loses_large_packets_) reactor::NarrowPaths::OfProcess().Narrow(host_, packet_bytes_, now);
-  if (!loses_large_packets_ && unacknowledged(now) < kHopeless) return;
+  if (!loses_large_packets_ && unacknowledged(now) < kAbortAfterStuck) return;
   const linger at_once = {.l_onoff = 1, .l_linger = 0};
   setsockopt(fd_, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
 }

@@ -15,7 +15,7 @@ namespace {
 class NearEnd;
 class FarEnd;
 
-// Posts to an end, unless that end is gone when the post arrives.
+// Posts work to either end. The work is dropped if that end is gone when the post arrives.
 class Relay : public std::enable_shared_from_this<Relay> {
  public:
   Relay(reactor::Reactor& near_reactor, reactor::Reactor& far_reactor)
@@ -28,12 +28,12 @@ class Relay : public std::enable_shared_from_this<Relay> {
   }
   void ToFar(std::function<void(FarEnd&)> work) {
     far_reactor_.Post([self = shared_from_this(), work = std::move(work)] {
-      // The end may remove itself.
+      // Hold a reference, because FarEnd::Close resets `far`.
       if (const std::shared_ptr<FarEnd> end = self->far) work(*end);
     });
   }
 
-  // Each is used only on its own reactor.
+  // Each pointer is used only on the reactor of its end.
   NearEnd* near = nullptr;
   std::shared_ptr<FarEnd> far;
 
@@ -42,7 +42,7 @@ class Relay : public std::enable_shared_from_this<Relay> {
   reactor::Reactor& far_reactor_;
 };
 
-// The messages of a turn, one behind the other.
+// The messages of one turn, concatenated.
 struct RelayedMessages {
   std::string bytes{};
   std::vector<size_t> sizes{};
@@ -69,13 +69,13 @@ class NearEnd final : public CallHandler {
 
   Call& call_;
   const std::shared_ptr<Relay> relay_;
-  // Posted, and not yet given to the far handler.
+  // The bytes that were posted to the far end, but have not reached its handler yet.
   size_t untaken_bytes_ = 0;
-  // Written to the call, while the far end still counts them as buffered.
+  // The bytes that were written to the call, but that the far end still counts as buffered.
   size_t unreported_bytes_ = 0;
 };
 
-// A message costs this much beside its bytes, so that empty ones are bounded too.
+// The overhead charged for each message, so that the number of empty messages is bounded too.
 constexpr size_t kRelayedMessageBytes = 64;
 
 class FarEnd final : public Call, private reactor::TurnEnd {
@@ -109,7 +109,7 @@ class FarEnd final : public Call, private reactor::TurnEnd {
   bool MoveTo(reactor::Reactor& /*target*/) override { return false; }
 
   void Start(const HandlerFactory& make_handler) { handler_ = make_handler(*this); }
-  // None: the client has half-closed.
+  // A `message` of nullopt means that the client has half-closed.
   void Receive(std::optional<std::string> message);
   void OnWritten(size_t bytes);
   void Close(const Status& how);

@@ -17,12 +17,13 @@
 namespace belfry::stream {
 namespace {
 
-// As that of gRPC connections (rpc/connection_host.h).
+// Matches the read buffer of gRPC connections (rpc/connection_host.h).
 constexpr size_t kReadBufferBytes = 256 << 10;
-// Of a client to which nothing is under way: gone after a minute. For the others see connection.cc.
+// Detects a dead client within a minute if no data is in flight to it. connection.cc handles
+// clients with data in flight.
 constexpr KeepAlive kClientKeepAlive = {.after_seconds = 30, .every_seconds = 10, .probes = 3};
 constexpr size_t kReserveShare = 10;
-constexpr Duration kPatienceInReserve = std::chrono::seconds(1);
+constexpr Duration kReserveGracePeriod = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -49,7 +50,8 @@ class Server::ReactorConnections final : public Connection::Host {
     server_.Leave(*this, peer_address);
   }
 
-  // `newest` may be the one that goes.
+  // Closes the oldest connection that waits for its client, if there are more than `most`
+  // connections. That may be `newest` itself.
   void MakeRoom(const std::shared_ptr<Connection>& newest, size_t most) {
     std::erase_if(by_age_, [](const auto& connection) { return connection.expired(); });
     by_age_.push_back(newest);
@@ -62,14 +64,14 @@ class Server::ReactorConnections final : public Connection::Host {
   void WatchInReserve(const std::shared_ptr<Connection>& connection) {
     in_reserve_.emplace_back(connection, reactor_.now());
     if (!sweep_) sweep_.emplace(reactor_, [this] { SweepReserve(); });
-    if (!sweep_->active()) sweep_->StartOnce(kPatienceInReserve / 4);
+    if (!sweep_->active()) sweep_->StartOnce(kReserveGracePeriod / 4);
   }
   void Stop() {
     while (!connections.empty()) connections.begin()->second->Close();
     sweep_.reset();
   }
 
-  // Also those on their way to its reactor.
+  // The number of connections, including those that are posted to this reactor but not adopted yet.
   std::atomic<size_t> load{0};
   std::unordered_map<Connection*, std::shared_ptr<Connection>> connections{};
 
@@ -80,13 +82,13 @@ class Server::ReactorConnections final : public Connection::Host {
       if (connection == nullptr) return true;
       const std::string& address = connection->peer().address;
       if (!server_.NearlyFull(address, kReserveShare)) return true;
-      const bool goes = reactor_.now() - entry.second >= kPatienceInReserve &&
+      const bool goes = reactor_.now() - entry.second >= kReserveGracePeriod &&
                         connection->waits_for_client() &&
                         server_.NearlyFull(address, 2 * kReserveShare);
       if (goes) connection->Close();
       return goes;
     });
-    if (!in_reserve_.empty()) sweep_->StartOnce(kPatienceInReserve / 4);
+    if (!in_reserve_.empty()) sweep_->StartOnce(kReserveGracePeriod / 4);
   }
 
   Server& server_;
@@ -94,7 +96,7 @@ class Server::ReactorConnections final : public Connection::Host {
   const size_t number_;
   const std::unique_ptr<char[]> buffer_;
   std::vector<std::weak_ptr<Connection>> by_age_;
-  // With the time at which each was accepted.
+  // The connections that occupy the reserve, each with the time at which it was accepted.
   std::vector<std::pair<std::weak_ptr<Connection>, Instant>> in_reserve_;
   std::optional<reactor::Timer> sweep_;
 };
@@ -102,7 +104,8 @@ class Server::ReactorConnections final : public Connection::Host {
 Server::Server(Options options, const std::vector<reactor::Reactor*>& reactors, Service& service)
     : options_(std::move(options)), service_(service) {
   for (reactor::Reactor* const reactor : reactors) {
-    halls_.push_back(std::make_unique<ReactorConnections>(*this, *reactor, halls_.size()));
+    per_reactor_.push_back(
+        std::make_unique<ReactorConnections>(*this, *reactor, per_reactor_.size()));
   }
 }
 
@@ -115,15 +118,16 @@ Status Server::Listen() {
     accept.on_full = [this, tell = accept.on_full](const reactor::Acceptor::Full& full) {
       if (!UsesTls(full.peer_address)) {
         send(full.fd, options_.full.data(), options_.full.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-        // Unread input would make the kernel reset the connection, which can overtake the answer.
+        // Unread input would make the kernel reset the connection, and the reset can overtake the
+        // response.
         recv(full.fd, nullptr, kReadBufferBytes, MSG_DONTWAIT | MSG_TRUNC);
       }
       if (tell) tell(full);
     };
   }
-  halls_.front()->reactor().Call([this, &accept, &status] {
+  per_reactor_.front()->reactor().Call([this, &accept, &status] {
     acceptor_ = std::make_unique<reactor::Acceptor>(
-        halls_.front()->reactor(), accept, accept_counters_,
+        per_reactor_.front()->reactor(), accept, accept_counters_,
         [this](int fd, std::string peer_address) { OnAccept(fd, std::move(peer_address)); });
     status = acceptor_->Listen(options_.address);
     local_address_ = acceptor_->local_address();
@@ -157,16 +161,17 @@ bool Server::UsesTls(std::string_view peer_address) const {
 }
 
 void Server::OnAccept(int fd, std::string peer_address) {
-  ReactorConnections& hall = *halls_[reactor::PlaceOfNext(halls_.size(), [this](size_t place) {
-    return halls_[place]->load.load(std::memory_order_relaxed);
-  })];
-  hall.load.fetch_add(1, std::memory_order_relaxed);
-  hall.reactor().Post([this, &hall, fd, peer_address = std::move(peer_address)]() mutable {
-    Adopt(hall, fd, std::move(peer_address));
+  ReactorConnections& host =
+      *per_reactor_[reactor::PlaceOfNext(per_reactor_.size(), [this](size_t place) {
+        return per_reactor_[place]->load.load(std::memory_order_relaxed);
+      })];
+  host.load.fetch_add(1, std::memory_order_relaxed);
+  host.reactor().Post([this, &host, fd, peer_address = std::move(peer_address)]() mutable {
+    Adopt(host, fd, std::move(peer_address));
   });
 }
 
-void Server::Adopt(ReactorConnections& hall, int fd, std::string peer_address) {
+void Server::Adopt(ReactorConnections& host, int fd, std::string peer_address) {
   std::unique_ptr<rpc::Transport> transport;
   if (service_.open() && !stopped_) {
     if (UsesTls(peer_address)) {
@@ -178,49 +183,49 @@ void Server::Adopt(ReactorConnections& hall, int fd, std::string peer_address) {
   }
   if (transport == nullptr) {
     close(fd);
-    return Leave(hall, peer_address);
+    return Leave(host, peer_address);
   }
-  const int on = 1;  // we batch ourselves, by turns
+  const int on = 1;  // writes are already batched per turn
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   SetKeepAlive(fd, kClientKeepAlive);
   const auto connection =
-      std::make_shared<Connection>(hall, fd, std::move(transport), std::move(peer_address));
-  hall.connections.emplace(connection.get(), connection);
+      std::make_shared<Connection>(host, fd, std::move(transport), std::move(peer_address));
+  host.connections.emplace(connection.get(), connection);
   connection->Start();
-  if (options_.evicts_beyond != 0) hall.MakeRoom(connection, options_.evicts_beyond);
+  if (options_.evicts_beyond != 0) host.MakeRoom(connection, options_.evicts_beyond);
   if (options_.has_reserve && NearlyFull(connection->peer().address, kReserveShare)) {
-    hall.WatchInReserve(connection);
+    host.WatchInReserve(connection);
   }
 }
 
-void Server::Leave(ReactorConnections& hall, const std::string& peer_address) {
-  hall.load.fetch_sub(1, std::memory_order_relaxed);
-  halls_.front()->reactor().Post([this, peer_address] {
+void Server::Leave(ReactorConnections& host, const std::string& peer_address) {
+  host.load.fetch_sub(1, std::memory_order_relaxed);
+  per_reactor_.front()->reactor().Post([this, peer_address] {
     if (acceptor_ != nullptr) acceptor_->ConnectionClosed(peer_address);
   });
 }
 
 void Server::Drain(Duration window) {
-  halls_.front()->reactor().Post([this] {
+  per_reactor_.front()->reactor().Post([this] {
     if (acceptor_ != nullptr) acceptor_->Close();
   });
   GoAway(window);
 }
 
 void Server::GoAway(Duration window) {
-  for (const auto& hall : halls_) {
-    hall->reactor().Post([&hall = *hall, window] {
-      const auto slots = static_cast<int64_t>(hall.connections.size());
+  for (const auto& host : per_reactor_) {
+    host->reactor().Post([&host = *host, window] {
+      const auto slots = static_cast<int64_t>(host.connections.size());
       int64_t slot = 0;
-      for (const auto& [key, connection] : hall.connections) {
-        connection->GoAwayAt(hall.reactor().now() + window * slot++ / slots);
+      for (const auto& [key, connection] : host.connections) {
+        connection->GoAwayAt(host.reactor().now() + window * slot++ / slots);
       }
     });
   }
 }
 
 void Server::ForEach(size_t reactor, const std::function<void(Talk&)>& visit) {
-  for (const auto& [key, connection] : halls_[reactor]->connections) {
+  for (const auto& [key, connection] : per_reactor_[reactor]->connections) {
     if (Talk* const talk = connection->talk()) visit(*talk);
   }
 }
@@ -228,11 +233,11 @@ void Server::ForEach(size_t reactor, const std::function<void(Talk&)>& visit) {
 void Server::Stop() {
   if (stopped_.exchange(true)) return;
   // Each step leaves nothing queued for the next: posts are run in order.
-  halls_.front()->reactor().Call([this] { acceptor_ = nullptr; });
-  for (const auto& hall : halls_) {
-    hall->reactor().Call([&hall] { hall->Stop(); });
+  per_reactor_.front()->reactor().Call([this] { acceptor_ = nullptr; });
+  for (const auto& host : per_reactor_) {
+    host->reactor().Call([&host] { host->Stop(); });
   }
-  halls_.front()->reactor().Call([] {});
+  per_reactor_.front()->reactor().Call([] {});
 }
 
 }  // namespace belfry::stream

@@ -88,14 +88,14 @@ class Server {
                                                     size_t share) const;
   bool UsesTls(std::string_view peer_address) const;
   void OnAccept(int fd, std::string peer_address);
-  void Adopt(ReactorConnections& hall, int fd, std::string peer_address);
-  void Leave(ReactorConnections& hall, const std::string& peer_address);
+  void Adopt(ReactorConnections& host, int fd, std::string peer_address);
+  void Leave(ReactorConnections& host, const std::string& peer_address);
 
   const Options options_;
   Service& service_;
   reactor::Acceptor::Counters accept_counters_;
   reactor::HostPort local_address_;
-  std::vector<std::unique_ptr<ReactorConnections>> halls_;
+  std::vector<std::unique_ptr<ReactorConnections>> per_reactor_;
   std::unique_ptr<reactor::Acceptor> acceptor_;  // touched on the first reactor only
   std::atomic<bool> stopped_{false};
 };

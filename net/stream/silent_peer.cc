@@ -12,7 +12,7 @@
 namespace belfry::stream {
 namespace {
 
-// One question may be under way just now.
+// A single unanswered retransmission or probe may simply still be in flight.
 constexpr int kUnansweredMin = 2;
 
 }  // namespace

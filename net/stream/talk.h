@@ -21,7 +21,7 @@ class Talk {
   virtual void Continue() = 0;
   // Returns false to pause input. The Talk calls Connection::ReadOn to resume.
   virtual bool reading() const = 0;
-  // Whether Continue could process buffered input now.
+  // Returns true if Continue could process buffered input now.
   virtual bool behind() const = 0;
   // Called when the client has stopped sending. Buffered input is still processed.
   virtual void EndInput() = 0;
@@ -31,14 +31,15 @@ class Talk {
   virtual void OnTurnEnd() {}
   // Called when the client is gone altogether. Further output is discarded.
   virtual void OnGone() {}
-  // The memory that it holds beside the connection's output (reactor::Account).
+  // Returns the memory that the Talk holds in addition to the connection's output
+  // (reactor::Account).
   virtual size_t held_bytes() const { return 0; }
-  // The node is short of memory: says so, and ends. Returns true if it has ended only one of
-  // several streams.
+  // Called when the node is short of memory. The Talk tells the client and ends. Returns true if
+  // only one of several streams was ended.
   virtual bool Evict() { return false; }
   // Asks the client to move to another node.
   virtual void GoAway() = 0;
-  // Whether the connection should close once the output is written.
+  // Returns true if the connection should close once the output is written.
   virtual bool ending() const = 0;
 };
 

@@ -32,7 +32,7 @@ TEST(RequestReader, ReadsARequestInPieces) {
   }
 }
 
-TEST(RequestReader, StopsBehindEachRequest) {
+TEST(RequestReader, StopsAfterEachRequest) {
   RequestReader reader(100);
   const std::string two = std::string(kPost) + "GET / HTTP/1.0\r\n\r\n";
   EXPECT_EQ(reader.Read(two), sizeof(kPost) - 1);
@@ -52,7 +52,7 @@ int RefusalOf(const std::string& text) {
   return reader.refused() ? reader.builder().refusal().status : 0;
 }
 
-TEST(RequestReader, HasLimits) {
+TEST(RequestReader, RefusesOversizedAndMalformedRequests) {
   EXPECT_EQ(RefusalOf("GET /" + std::string(70'000, 'a') + " HTTP/1.1\r\n\r\n"), 414);
   EXPECT_NE(RefusalOf("GET /" + std::string(1'000'000, 'a')), 0) << "it need not end";
   EXPECT_EQ(RefusalOf("GET / HTTP/1.1\r\nx: " + std::string(40'000, 'a') + "\r\n\r\n"), 431);
@@ -63,7 +63,7 @@ TEST(RequestReader, HasLimits) {
   EXPECT_EQ(RefusalOf("nothing of the kind\r\n\r\n"), 400);
 }
 
-TEST(RequestReader, TellsWhoWaitsToSendTheBody) {
+TEST(RequestReader, ReportsExpect100ContinueOnce) {
   RequestReader reader(100);
   reader.Read("POST / HTTP/1.1\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n");
   EXPECT_TRUE(reader.TakeExpectation());

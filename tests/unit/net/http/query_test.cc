@@ -25,7 +25,7 @@ TEST(Query, ReadsWhatBrowsersWrite) {
             "a test takes one topic, not 2; leave out the others");
 }
 
-TEST(Query, RefusesHalfAByte) {
+TEST(Query, RefusesAMalformedPercentEscape) {
   for (const char* const wrong : {"topic=%", "topic=%4", "topic=%4g", "%-1=x"}) {
     EXPECT_FALSE(Query::Parse(wrong).ok()) << wrong;
   }

@@ -18,7 +18,7 @@ TEST(RequestBuilder, JoinsCookiesThatComeOneByOne) {
   EXPECT_EQ(request.Header("accept"), "*/*");
 }
 
-TEST(RequestBuilder, KeepsNothingBehindALimit) {
+TEST(RequestBuilder, StoresNothingBeyondALimit) {
   RequestBuilder builder(100);
   const std::string value(1000, 'x');
   int taken = 0;

@@ -73,7 +73,7 @@ TEST_F(AccountsTest, ASmallAccountIsNeverEvicted) {
   EXPECT_THAT(Evict(1000), ElementsAre());
 }
 
-TEST_F(AccountsTest, AStalledAccountGoesBeforeALargerOneThatMakesProgress) {
+TEST_F(AccountsTest, AStalledAccountIsEvictedBeforeALargerOneThatMakesProgress) {
   FakeAccount stalled(accounts_, "stalled", {400});
   FakeAccount reading(accounts_, "reading", {1000});
   for (int second = 0; second < 3; ++second) {

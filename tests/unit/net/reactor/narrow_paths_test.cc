@@ -14,7 +14,7 @@ using testing::IsEmpty;
 
 const Instant kStart = Instant(std::chrono::hours(5));
 
-TEST(NarrowPaths, ArePerHost) {
+TEST(NarrowPaths, ALimitAppliesOnlyToItsHost) {
   NarrowPaths paths;
   EXPECT_EQ(paths.PacketBytes("10.0.0.1", kStart), 0u);
   paths.Narrow("10.0.0.1", 0, kStart);
@@ -41,14 +41,14 @@ TEST(NarrowPaths, GetNarrowerWhileSmallPacketsAreLostToo) {
   }
 }
 
-TEST(NarrowPaths, AreTriedAgainAfterAWhile) {
+TEST(NarrowPaths, ALimitExpires) {
   NarrowPaths paths;
   paths.Narrow("h", 0, kStart);
   EXPECT_NE(paths.PacketBytes("h", kStart + NarrowPaths::kForgetAfter - Duration(1)), 0u);
   EXPECT_EQ(paths.PacketBytes("h", kStart + NarrowPaths::kForgetAfter), 0u);
 }
 
-TEST(NarrowPaths, TheOldestGivesWay) {
+TEST(NarrowPaths, AFullTableEvictsTheOldestHost) {
   NarrowPaths paths;
   for (size_t i = 0; i <= NarrowPaths::kHostsMax; ++i) {
     paths.Narrow(std::to_string(i), 0, kStart + Duration(i));

@@ -17,7 +17,7 @@ class ReadBudgetTest : public testing::Test {
     budget_.EndTurn(writes * std::chrono::microseconds(4));
     turn_ = clock_.Now();
   }
-  // Of a connection that always has more.
+  // Returns how many reads a connection gets in this turn if it always has more input.
   int Reads(Duration each = Duration(0), size_t bytes = kBufferBytes) {
     for (int number = 1;; ++number) {
       clock_.Advance(each);
@@ -44,7 +44,7 @@ TEST_F(ReadBudgetTest, AllConnectionsShareTheBacklogOfATurn) {
   EXPECT_EQ(Reads(), 17);
 }
 
-TEST_F(ReadBudgetTest, TimeEndsTheBacklog) {
+TEST_F(ReadBudgetTest, BacklogReadsStopAtTheTimeLimit) {
   TurnWith(2500);
   EXPECT_EQ(Reads(std::chrono::milliseconds(2)), 5);
   EXPECT_EQ(Reads(), ReadBudget::kFairReads);

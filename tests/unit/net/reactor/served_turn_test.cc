@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reactor::WakeOrServe: which thread takes the other reactor's turn.
+// Tests Reactor::WakeOrServe, which decides which thread runs the other reactor's turn.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -35,7 +35,8 @@ class ServedTurn : public testing::Test, private TurnEnd {
     publisher_.RemoveProducer(this);
   }
 
-  // One message to so many connections of the target. True: this thread has written it.
+  // Delivers one message to the first `connections` connections of the target. Returns true if the
+  // calling thread wrote it.
   bool Deliver(size_t connections) {
     const int before = connections_.front().writes;
     message_ = {connections};
@@ -43,7 +44,7 @@ class ServedTurn : public testing::Test, private TurnEnd {
     while (connections_.front().writes == before) std::this_thread::yield();
     return connections_.front().writer == std::this_thread::get_id();
   }
-  // The target's thread may not be waiting yet.
+  // Retries, because the target's thread may not be waiting yet.
   bool EventuallyServes(size_t connections) {
     const Instant until = clock_.Now() + std::chrono::seconds(60);
     while (!Deliver(connections)) {

@@ -30,14 +30,14 @@ class SharedLookupTest : public ::testing::Test {
   int answers_ = 0;
 };
 
-// More than the look-ups that may wait for a name server.
-TEST_F(SharedLookupTest, HundredsAtOnceGetTheAnswer) {
+// 300 callers exceed NameLookup's limit on concurrent lookups.
+TEST_F(SharedLookupTest, AnswersHundredsOfConcurrentCallers) {
   std::vector<SharedLookup::Ticket> tickets;
   for (int i = 0; i < 300; ++i) tickets.push_back(Ask());
   AwaitAnswers(300);
 }
 
-TEST_F(SharedLookupTest, AnswersAgainAndNobodyWhoHasGone) {
+TEST_F(SharedLookupTest, SkipsDroppedTicketsAndAnswersLaterCallers) {
   auto gone = Ask();
   const auto waits = Ask();
   gone = nullptr;
@@ -46,7 +46,7 @@ TEST_F(SharedLookupTest, AnswersAgainAndNobodyWhoHasGone) {
   AwaitAnswers(2);
 }
 
-TEST_F(SharedLookupTest, WhoHasTheAnswerMayAskAgain) {
+TEST_F(SharedLookupTest, ACallbackMayAskAgain) {
   SharedLookup::Ticket second;
   const auto first = lookup_.Ask(reactor_, "localhost:7460", [&](const auto&) { second = Ask(); });
   AwaitAnswers(1);

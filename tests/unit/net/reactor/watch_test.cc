@@ -12,7 +12,7 @@
 #include <memory>
 
 namespace {
-// Of this thread. The test program is linked with --wrap=epoll_wait.
+// Counts this thread's calls of epoll_wait. The test program is linked with --wrap=epoll_wait.
 thread_local int epoll_waits = 0;
 }  // namespace
 
@@ -27,7 +27,7 @@ extern "C" int __wrap_epoll_wait(int epoll, void* events, int most, int timeout)
 namespace belfry::reactor {
 namespace {
 
-// One end of a socket pair, which counts its answers.
+// One end of a socket pair, which counts its callbacks.
 class WatchedSocket final : public Watch::Waiter {
  public:
   explicit WatchedSocket(Reactor& reactor) : watch(std::make_unique<Watch>(reactor, *this)) {
@@ -65,7 +65,7 @@ class WatchedSocket final : public Watch::Waiter {
 class WatchTest : public ::testing::Test {
  protected:
   void Turn() { reactor_.RunTurn(clock_.Now() + std::chrono::seconds(30)); }
-  // Until what is queued has run.
+  // Runs enough turns to finish all queued work.
   void Settle() {
     for (int i = 0; i < 3; ++i) reactor_.RunTurn(Instant::min());
   }
@@ -75,7 +75,7 @@ class WatchTest : public ::testing::Test {
   WatchedSocket socket_{reactor_};
 };
 
-TEST_F(WatchTest, AnswersOnceForEachWaitWhileThereIsInput) {
+TEST_F(WatchTest, NotifiesOncePerWaitWhileThereIsInput) {
   socket_.PeerWrites();
   Settle();
   EXPECT_EQ(socket_.readable, 0);
@@ -110,7 +110,7 @@ TEST_F(WatchTest, OneEpollWaitServesAllReadyDescriptorsInOneTurn) {
   for (const WatchedSocket& socket : sockets) EXPECT_EQ(socket.readable, 1);
 }
 
-TEST_F(WatchTest, AnAnswerMayDestroyAWatchThatIsReadyToo) {
+TEST_F(WatchTest, ACallbackMayDestroyAnotherReadyWatch) {
   WatchedSocket other(reactor_);
   for (WatchedSocket* socket : {&socket_, &other}) {
     socket->on_readable = [&] {

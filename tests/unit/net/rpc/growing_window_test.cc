@@ -18,7 +18,7 @@ class GrowingWindowTest : public testing::Test {
     reactor_.read_budget().EndTurn(std::chrono::milliseconds(1));
     reactor_.RunTurn(Instant());
   }
-  // Its client uses all of it in each turn.
+  // Consumes the whole window in each turn until it stops growing, and returns its size.
   size_t Exhaust(GrowingWindow& window) {
     while (window.OnTaken(window.bytes(), reactor_)) TurnWith(1000);
     return window.bytes();

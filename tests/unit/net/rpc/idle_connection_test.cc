@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Connections without a call, as gRPC's round_robin clients hold one to each address.
+// Tests connections without a call. gRPC's round_robin clients keep such a connection to each
+// address.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>
@@ -18,7 +19,7 @@ using std::chrono::milliseconds;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// Only the first reactor is used, and nothing moves but time.
+// The tests use only the first reactor, and move no connection.
 class IdleConnection : public MoveByHand {
  protected:
   IdleConnection() {
@@ -28,7 +29,7 @@ class IdleConnection : public MoveByHand {
     limits_.keepalive_timeout = milliseconds(20);
   }
 
-  // The server and time go on, and the client does not, until a connection is closed.
+  // Runs the server and advances the clock, but not the client, until a connection is closed.
   bool UntilClosed() {
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (closed_.empty() && std::chrono::steady_clock::now() < end) {
@@ -40,7 +41,7 @@ class IdleConnection : public MoveByHand {
 };
 
 TEST_F(IdleConnection, StaysAsLongAsItsClientAnswersPings) {
-  // Ten times 20 ms: far longer than a first request may take.
+  // Ten pings take 200 ms, far longer than first_request_timeout.
   ASSERT_TRUE(Until([&] { return client_->pings_received() >= 10; }));
   EXPECT_THAT(closed_, IsEmpty());
   OpenHere();

@@ -20,7 +20,7 @@ struct RelayTally {
   std::atomic<StatusCode> how{StatusCode::kOk};
 };
 
-// Answers each message with itself, and reads only while it can write.
+// Echoes each message, and reads only while it can write.
 class PacedEcho final : public rpc::CallHandler {
  public:
   PacedEcho(rpc::Call& call, RelayTally& tally) : call_(call), tally_(tally) {}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Many connections that write in one turn: with io_uring, with a batch that takes only a part of
-// each write, and with one that takes nothing.
+// Tests many connections that write in one turn: with io_uring, with a batch that takes only a part
+// of each write, and with a batch that takes nothing.
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -36,9 +36,9 @@ class QuietTalk final : public Talk {
   bool ended_ = false;
 };
 
-class Stingy final : public reactor::WriteBatch {
+class PartialBatch final : public reactor::WriteBatch {
  public:
-  explicit Stingy(size_t bytes) : bytes_(bytes) {}
+  explicit PartialBatch(size_t bytes) : bytes_(bytes) {}
   void Write(std::span<reactor::SocketWrite> writes) override {
     for (const reactor::SocketWrite& write : writes) {
       const iovec& first = write.pieces[0];
@@ -76,7 +76,7 @@ class BatchedWrites : public testing::TestWithParam<Batch>, private Connection::
   void SetUp() override {
     auto batch = GetParam() == Batch::kUring
                      ? reactor::OpenUringWrites()
-                     : std::make_unique<Stingy>(GetParam() == Batch::kTakesTwoBytes ? 2 : 0);
+                     : std::make_unique<PartialBatch>(GetParam() == Batch::kTakesTwoBytes ? 2 : 0);
     if (batch == nullptr) GTEST_SKIP() << "io_uring is not allowed here";
     reactor_.WriteBy(std::make_unique<Counting>(std::move(batch), batched_));
     for (size_t i = 0; i < kClients; ++i) {
@@ -162,7 +162,7 @@ TEST_P(BatchedWrites, FullSocketsGetTheRestLater) {
   EXPECT_EQ(std::ranges::count(received_, all), kClients);
 }
 
-TEST_P(BatchedWrites, AClientThatDoesNotReadAnyMoreEndsAlone) {
+TEST_P(BatchedWrites, AFailedWriteClosesOnlyItsOwnConnection) {
   shutdown(clients_[70], SHUT_RD);
   for (size_t i = 0; i < kClients; ++i) Send(i, "hello");
   Turn();

@@ -48,11 +48,11 @@ struct Pair {
   int writer = -1;
 };
 
-TEST(StateOfPeer, WhoReadsNothingIsStillThere) {
+TEST(StateOfPeer, APeerThatReadsNothingIsAlive) {
   const Pair pair;
   ASSERT_GE(pair.writer, 0);
   EXPECT_EQ(StateOfPeer(pair.writer, Duration(0)), PeerState::kHasAll);
-  // Until its window is closed.
+  // Write until the socket buffers are full.
   fcntl(pair.writer, F_SETFL, O_NONBLOCK);
   const std::string much(1 << 20, 'x');
   while (send(pair.writer, much.data(), much.size(), MSG_NOSIGNAL) > 0) {
@@ -70,7 +70,7 @@ bool SetLoopback(bool up) {
   return done;
 }
 
-// In a process with a network of its own: 0 if everything went as it should, else the line.
+// Must run in its own network namespace. Returns 0 on success, or the line of the failed check.
 int CutTheNetwork() {
 #define REQUIRE(condition) \
   if (!(condition)) return __LINE__
@@ -89,7 +89,7 @@ int CutTheNetwork() {
 #undef REQUIRE
 }
 
-TEST(StateOfPeer, WhoseMachineIsGoneIsSilent) {
+TEST(StateOfPeer, AnUnreachablePeerIsSilent) {
   constexpr int kNoNetwork = 255;
   const pid_t child = fork();
   ASSERT_GE(child, 0);
