@@ -17,7 +17,7 @@ Status StatusOf(const peer::v1::LookAnswer& answer) {
 
 void Looks::Ask(const std::string& node_id, PeerConnection& connection,
                 peer::v1::LookQuestion question, Instant now, Done done) {
-  if (open_.size() >= kAtOnce) return done(nullptr);
+  if (pending_.size() >= kAtOnce) return done(nullptr);
   question.set_id(++last_id_);
   const std::string bytes = question.SerializeAsString();
   const bool changes = question.settings().has_nodes() || question.settings().make() ||
@@ -26,7 +26,7 @@ void Looks::Ask(const std::string& node_id, PeerConnection& connection,
                             : question.has_leaving()            ? kLogsPatience
                             : question.settings().ballot() != 0 ? kBallotPatience
                                                                 : kPatience;
-  open_.emplace(last_id_, Open{node_id, now + patience, std::move(done)});
+  pending_.emplace(last_id_, Pending{node_id, now + patience, std::move(done)});
   connection.StartMessage(PeerStream::kLooks, bytes.size()).Append(bytes);
 }
 
@@ -35,19 +35,19 @@ Status Looks::OnAnswer(std::string_view node_id, std::string_view message) {
   if (!answer.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return InvalidArgument("malformed response from a peer to a query");
   }
-  const auto found = open_.find(answer.id());
+  const auto found = pending_.find(answer.id());
   // Ignore an answer that arrives after its timeout.
-  if (found == open_.end() || found->second.node_id != node_id) return {};
-  const Done done = std::move(open_.extract(found).mapped().done);
+  if (found == pending_.end() || found->second.node_id != node_id) return {};
+  const Done done = std::move(pending_.extract(found).mapped().done);
   done(&answer);
   return {};
 }
 
 // Runs the callbacks only after erasing, because they may call Ask.
 template <class Which>
-void Looks::GiveUp(const Which& which) {
+void Looks::FailMatching(const Which& which) {
   std::vector<Done> given_up;
-  std::erase_if(open_, [&](auto& one) {
+  std::erase_if(pending_, [&](auto& one) {
     if (!which(one.second)) return false;
     given_up.push_back(std::move(one.second.done));
     return true;
@@ -56,11 +56,11 @@ void Looks::GiveUp(const Which& which) {
 }
 
 void Looks::OnDown(std::string_view node_id) {
-  GiveUp([&](const Open& open) { return open.node_id == node_id; });
+  FailMatching([&](const Pending& request) { return request.node_id == node_id; });
 }
 
 void Looks::Tick(Instant now) {
-  if (!open_.empty()) GiveUp([&](const Open& open) { return now >= open.until; });
+  if (!pending_.empty()) FailMatching([&](const Pending& request) { return now >= request.until; });
 }
 
 }  // namespace belfry::cluster

@@ -50,16 +50,16 @@ class Looks {
   void Tick(Instant now);
 
  private:
-  struct Open {
+  struct Pending {
     std::string node_id;
     Instant until;
     Done done;
   };
   template <class Which>
-  void GiveUp(const Which& which);
+  void FailMatching(const Which& which);
 
   uint64_t last_id_ = 0;
-  std::map<uint64_t, Open> open_;
+  std::map<uint64_t, Pending> pending_;
 };
 
 }  // namespace belfry::cluster

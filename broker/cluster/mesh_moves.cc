@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The part of Mesh that sessions need to move between nodes: who takes part in a cut, and what has
-// arrived where.
+// The part of Mesh that supports session moves: determines which nodes take part in a cut, and
+// waits until records have reached them.
 #include <fmt/format.h>
 
 #include <algorithm>

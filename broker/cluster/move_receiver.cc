@@ -23,7 +23,7 @@ peer::v1::LookAnswer AnswerOf(bool ok, std::string_view why_not) {
   return answer;
 }
 
-// Each reactor takes its own.
+// Partitions items by the reactor that owns their standby. Each reactor takes only its own items.
 template <class Item>
 class ByReactor {
  public:
@@ -108,7 +108,8 @@ void MoveReceiver::Release(const peer::v1::LookMove& question, Mesh::Reply reply
         },
         [this, reply] { mesh_.SpreadCounts([reply] { reply({}); }); });
   };
-  // A standby takes every stamp after its release, so the records before the cut must have passed.
+  // A released standby accepts records with any stamp, so the records from before the cut must be
+  // routed first.
   const bool waits = has_whole && !core::Mutated(core::Mutant::kReleaseSkipsThreads);
   waits ? mesh_.AwaitRouted(std::move(release)) : release();
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Answers the steps of another node's MoveSender: keeps its standbys, and takes part in its cuts.
+// The receiving side of session moves. Answers the steps of another node's MoveSender: opens and
+// releases standbys for its sessions, and takes part in its cuts.
 //
 // Threads: Confined to the mesh, which owns it.
 #pragma once

@@ -127,7 +127,8 @@ void MoveSender::Prepare(const std::vector<std::vector<core::SessionImage>>& ima
     }
     wave_->peers.push_back(peer->node_id);
   }
-  // The end of a session's last attempt must not overtake this one, which can have the same cut.
+  // Release failed moves first: the end of a session's previous attempt must not overtake this
+  // attempt, which can have the same cut number.
   Release();
   wave_->roster = roster->digest;
   wave_->receivers = {mesh_.membership().options().node_id};
@@ -146,17 +147,17 @@ void MoveSender::Prepare(const std::vector<std::vector<core::SessionImage>>& ima
       [this](Answers answers) { answers == Answers::kAllAgree ? Check() : Abort(answers); });
 }
 
-// Each answer raises this node's cut number to the peer's. If it is still below the cut then, every
-// record behind the cut will be routed to the standbys.
+// Each answer raises this node's cut number to the peer's. If the number is then still below the
+// wave's cut, every record after the cut will be routed to the standbys.
 void MoveSender::Check() {
   peer::v1::LookMove question;
   question.set_step(Step::STEP_CHECK);
   question.set_roster(wave_->roster);
   Ask(ForAllPeers(question),
-      [this](Answers answers) { answers == Answers::kAllAgree ? CutOff() : Abort(answers); });
+      [this](Answers answers) { answers == Answers::kAllAgree ? CutSessions() : Abort(answers); });
 }
 
-void MoveSender::CutOff() {
+void MoveSender::CutSessions() {
   AskReactors<bool>(
       node_,
       [cut = wave_->cut](core::Broker& broker, const auto& answer) {
@@ -188,7 +189,7 @@ void MoveSender::Cut() {
 }
 
 void MoveSender::Drain() {
-  // The records of peers may still be on their way from reactor 0 to the others.
+  // Records from peers may still be in transit from reactor 0 to the other reactors.
   mesh_.AwaitRouted([this] { EndWave([](auto& moves) { moves.DrainWave(); }); });
 }
 
@@ -218,7 +219,7 @@ MoveSender::Questions MoveSender::ForAllPeers(const peer::v1::LookMove& question
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): both are moved from.
 void MoveSender::Ask(Questions questions, std::function<void(Answers)> done) {
-  // Longer than the waves of a stop are spread over by default.
+  // Longer than the default period over which a stopping node spreads its waves.
   static constexpr Duration kFailsFor = std::chrono::seconds(3);
   struct Round {
     size_t missing;
@@ -264,12 +265,13 @@ void MoveSender::Release() {
     Send(std::move(*moves));
   };
   if (Mutated(Mutant::kReleaseBeforePublishesArrive)) return send();
-  // What the clients publish at their next nodes must not overtake what they have published here.
+  // A client's publishes on its next node must not overtake its publishes on this node.
   mesh_.AwaitRouted([this, send] { mesh_.AskArrival(send); });
 }
 
 void MoveSender::Send(std::vector<core::EndedMove> moves) {
-  // This node's metrics may end with it, so a peer counts even the moves that had no target.
+  // This node's metrics may be lost when it stops, so a peer counts every move, even one that had
+  // no target.
   const auto& members = mesh_.membership().members();
   const auto can_count = [](const Member& member) {
     return member.connected() && !member.left && member.service.moves_sessions();

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Moves the sessions of a node that is drained or stops, and the readers of its consumer groups, to
-// other nodes (ADR 0042). One wave of sessions at a time takes these steps:
+// Moves the sessions of a draining or stopping node, and the readers of its consumer groups, to
+// other nodes (ADR 0042). Sessions move in waves, one wave at a time, in these steps:
 //
 //     prepare   the targets open standbys, and every node routes for them
 //     check     all nodes have the same peers, and none has reached the wave's cut number
 //     cut       the sessions stop at the cut, and every node raises its number to it
-//     drain     this node has all records before the cut; each session sends its rest, and GoAway
+//     drain     this node has all records before the cut; each session flushes them, then GoAway
 //
-// A wave that fails before its cut is tried again. When a session has ended, and the peers have its
-// client's publishes, its standby is released.
+// A wave that fails before its cut is retried. A session's standby is released once the session has
+// ended and the peers have received its client's publishes.
 //
 // Threads: Confined to the mesh, which owns it.
 #pragma once
@@ -47,22 +47,23 @@ class MoveSender final : private core::SessionMover {
     // This node and the targets.
     std::vector<std::string> receivers{};
   };
-  // Node ids, each with a question.
+  // Pairs of a node id and the question for that node.
   using Questions = std::vector<std::pair<std::string, peer::v1::LookMove>>;
   enum class Answers : uint8_t { kAllAgree, kSomeRefuse, kSomeMissing };
 
   void OnMovesDue() override;
   void OnMoveEnded(core::EndedMove move) override;
 
-  // The nodes that can take this node's clients; those of its region, if it has any.
+  // Returns the nodes that can take this node's clients: only those in its region, if there are
+  // any.
   std::vector<core::MoveTarget> Targets() const;
   void BeginWave();
   void Prepare(const std::vector<std::vector<core::SessionImage>>& images);
   void Check();
-  void CutOff();
+  void CutSessions();
   void Cut();
   void Drain();
-  // Ends a wave that cannot go on to its cut.
+  // Ends a wave that cannot reach its cut.
   void Abort(Answers answers);
   void EndWave(std::function<void(core::OutgoingMoves&)> last_step);
   Questions ForAllPeers(const peer::v1::LookMove& question) const;
@@ -76,11 +77,12 @@ class MoveSender final : private core::SessionMover {
   core::Node& node_;
   const Clock& clock_;
   std::optional<Wave> wave_;
-  // More sessions have become due during the wave.
+  // Set if more sessions became due during the current wave.
   bool is_due_again_ = false;
-  // After a peer has not answered, waves fail at once until then.
+  // After a peer has timed out, waves fail immediately until this time.
   Instant fails_until_{};
-  // Moves that have ended whole wait for the last batch's records to arrive. The others do not.
+  // Completed moves (`ended_`) are released only after this node's records have reached the peers.
+  // Failed moves are released without waiting.
   std::vector<core::EndedMove> ended_;
   std::vector<core::EndedMove> failed_;
   bool awaits_arrival_ = false;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Lets reactor 0 ask every reactor of its node, and go on when all have answered.
+// Lets reactor 0 ask every reactor of its node, and continue when all have answered.
 //
-// Threads: `ask` runs on each reactor in turn or at once, and `done` on reactor 0.
+// Threads: `ask` runs on each reactor, possibly concurrently, and `done` runs on reactor 0.
 #pragma once
 
 #include <functional>
@@ -29,7 +29,7 @@ void AskReactors(core::Node& node, Ask ask, std::function<void(std::vector<Answe
   }
 }
 
-// The same without answers.
+// Like AskReactors, but collects no answers.
 template <class Tell>
 void TellReactors(
     core::Node& node, Tell tell, std::function<void()> done = [] {}) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// belfry backup: reads the state of consumer groups, and then asks all nodes at once for their
-// shares, until all parts are there that any node needs. A part may come from another node than a
-// moment ago, for shards change their leaders.
+// belfry backup: reads the state of the consumer groups, then requests all nodes' shares in
+// parallel, and repeats that until it has every part that any node lists as needed. Shards change
+// leaders, so a part may come from a different node in each round.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -39,20 +39,22 @@ namespace {
 constexpr char kInterrupted[] = "interrupted before anything was saved; run the command again";
 constexpr char kSettings[] = "topic-settings";
 constexpr char kWholeStore[] = "store";
-// Parts with what a node alone keeps.
-constexpr std::string_view kNodes = "nodes/";
+// The prefix of the parts that hold the data stored on one node only.
+constexpr std::string_view kNodePartPrefix = "nodes/";
 
-// Without a new part. Groups of nodes get another leader within a second or two.
+// How long to wait without receiving a new part. A shard elects a new leader within a second or
+// two.
 constexpr Duration kProgressPatience = std::chrono::seconds(30);
 constexpr Duration kPause = std::chrono::milliseconds(200);
 
-// "node a", "3 nodes".
+// Returns "node a" or "3 nodes".
 std::string NodesText(const std::set<std::string>& nodes) {
   if (nodes.size() == 1) return fmt::format("node {}", TerminalText(*nodes.begin()));
   return Plural(nodes.size(), "node");
 }
 
-// By node, if there are several: from here they may have other addresses than for each other.
+// Maps node ids to the addresses given with --server, if there are several. This machine may reach
+// the nodes at other addresses than they advertise.
 std::map<std::string, std::string> NamedServers(const GlobalOptions& global) {
   std::map<std::string, std::string> servers;
   if (global.servers.size() < 2) return servers;
@@ -66,11 +68,11 @@ std::map<std::string, std::string> NamedServers(const GlobalOptions& global) {
   return servers;
 }
 
-// The nodes that alone have these parts.
-std::vector<std::string> AloneOn(const std::set<std::string>& parts) {
+// Returns the nodes whose single-node parts are among `parts`.
+std::vector<std::string> SoleOwnersOf(const std::set<std::string>& parts) {
   std::vector<std::string> nodes;
   for (const std::string& part : parts) {
-    if (part.starts_with(kNodes)) nodes.push_back(part.substr(kNodes.size()));
+    if (part.starts_with(kNodePartPrefix)) nodes.push_back(part.substr(kNodePartPrefix.size()));
   }
   return nodes;
 }
@@ -80,9 +82,10 @@ class Backup {
   Backup(const GlobalOptions& global, FileCopy copy, Interrupt& interrupt)
       : global_(global), copy_(std::move(copy)), interrupt_(interrupt) {}
 
-  // Whatever the cluster keeps on disk.
+  // Fetches everything that the cluster stores on disk.
   Status TakeAll();
-  // What this node keeps alone; or its share in a backup of the cluster, if it can give one.
+  // Fetches one node's own topics or, if `cluster` is set, its share of a cluster backup, if it can
+  // provide one.
   Status Take(const std::vector<std::string>& servers, bool cluster);
   Status Finish();
   int Report(const BackupCommand& command) const;
@@ -90,42 +93,43 @@ class Backup {
  private:
   struct Settings {
     uint64_t version = 0;
-    // None: the node has no runtime settings.
+    // Nullopt if the node has no runtime settings.
     std::optional<std::string> file;
   };
 
   Status TakeGroupState(Admin& admin);
   Status TakeFromEach(const std::vector<std::string>& servers);
-  // `repeated` gets the parts that another node is sending already.
+  // Adds to `repeated` the parts that another node is already sending.
   Status TakeShare(const v1::BackupShare& share, std::set<std::string>& repeated);
   std::set<std::string> Missing() const;
-  bool has_all() const { return !needs_.empty() && Missing().empty(); }
-  // Of nodes that are not there, those that alone keep topics, and all.
-  Status Lacks(const std::vector<std::string>& only_on,
-               const std::vector<std::string>& absent) const;
+  bool has_all() const { return !needed_parts_.empty() && Missing().empty(); }
+  // Returns the error for an incomplete backup. `absent` lists the unavailable nodes, and `only_on`
+  // those of them that hold the only replica of a topic.
+  Status IncompleteError(const std::vector<std::string>& only_on,
+                         const std::vector<std::string>& absent) const;
 
   const GlobalOptions& global_;
-  // Guards all below while several calls of Take run.
+  // Guards the fields below while several calls of Take run.
   Mutex mutex_;
   FileCopy copy_;
   Interrupt& interrupt_;
   const SystemClock clock_;
   Progress progress_{clock_, Progress::ForPeople(global_)};
-  // The newest that a node has sent.
+  // The newest settings that any node has sent.
   std::optional<Settings> settings_;
-  // None: the node that was asked runs an older version.
+  // Nullopt if the node that was asked runs an older version.
   std::optional<v1::BackupPiece> group_state_;
-  // Names of parts (BackupPart).
-  std::set<std::string> has_;
-  std::set<std::string> needs_;
-  // Parts with files.
+  // The names of parts (BackupPart).
+  std::set<std::string> received_parts_;
+  std::set<std::string> needed_parts_;
+  // The parts that contain files.
   std::set<std::string> stores_;
-  // That gave something; the first was asked first.
+  // The node that was asked first, and all nodes that completed their response.
   std::string first_node_;
   std::set<std::string> nodes_;
   uint64_t topics_ = 0;
   std::optional<uint64_t> layout_;
-  // Of the last round: why a node gave nothing.
+  // The reasons why a node sent nothing in the latest round.
   bool moving_ = false;
   std::string problem_;
   // The first error that ends the backup.
@@ -133,7 +137,7 @@ class Backup {
 };
 
 Status Backup::TakeGroupState(Admin& admin) {
-  // Longer than an election.
+  // Wait longer than an election takes.
   const Instant deadline =
       clock_.Now() + std::max<Duration>(global_.timeout, std::chrono::seconds(10));
   while (true) {
@@ -151,13 +155,14 @@ Status Backup::TakeGroupState(Admin& admin) {
       std::vector<std::string> all;
       for (const v1::ClusterNode& node : cluster.nodes()) all.push_back(node.node_id());
       problem_ = MessageOf(state.status());
-      return Lacks({}, AbsentNodes(cluster, all));
+      return IncompleteError({}, AbsentNodes(cluster, all));
     }
     if (interrupt_.Wait(kPause) == Interrupt::Cause::kSignal) return Unavailable(kInterrupted);
   }
 }
 
-// Each node takes its snapshots before it sends them, so all are of nearly the same moment.
+// Each node takes its snapshots before it sends them, so all snapshots are from nearly the same
+// moment.
 Status Backup::TakeFromEach(const std::vector<std::string>& servers) {
   std::vector<std::future<void>> calls;
   calls.reserve(servers.size());
@@ -173,7 +178,7 @@ Status Backup::TakeFromEach(const std::vector<std::string>& servers) {
 }
 
 Status Backup::TakeShare(const v1::BackupShare& share, std::set<std::string>& repeated) {
-  needs_.insert(share.needs().begin(), share.needs().end());
+  needed_parts_.insert(share.needs().begin(), share.needs().end());
   moving_ = moving_ || share.moving();
   if (share.parts().empty()) return {};
   if (layout_.value_or(share.layout()) != share.layout()) {
@@ -182,7 +187,7 @@ Status Backup::TakeShare(const v1::BackupShare& share, std::set<std::string>& re
   }
   layout_ = share.layout();
   for (const v1::BackupPart& part : share.parts()) {
-    if (has_.insert(part.name()).second) {
+    if (received_parts_.insert(part.name()).second) {
       topics_ += part.topics();
     } else {
       repeated.insert(part.name());
@@ -200,7 +205,7 @@ Status Backup::Take(const std::vector<std::string>& servers, bool cluster) {
   request.set_cluster(cluster);
   {
     const MutexLock lock(mutex_);
-    request.mutable_has()->Assign(has_.begin(), has_.end());
+    request.mutable_has()->Assign(received_parts_.begin(), received_parts_.end());
   }
   bool has_begun = false;
   std::set<std::string> repeated;
@@ -257,8 +262,8 @@ Status Backup::Take(const std::vector<std::string>& servers, bool cluster) {
 
 std::set<std::string> Backup::Missing() const {
   std::set<std::string> missing;
-  std::set_difference(needs_.begin(), needs_.end(), has_.begin(), has_.end(),
-                      std::inserter(missing, missing.end()));
+  std::set_difference(needed_parts_.begin(), needed_parts_.end(), received_parts_.begin(),
+                      received_parts_.end(), std::inserter(missing, missing.end()));
   return missing;
 }
 
@@ -277,7 +282,7 @@ Status Backup::TakeAll() {
     }
     moving_ = false;
     problem_.clear();
-    const size_t had = has_.size();
+    const size_t had = received_parts_.size();
     std::vector<const v1::ClusterNode*> unaddressed;
     std::vector<std::string> servers;
     for (const v1::ClusterNode& node : cluster->nodes()) {
@@ -293,9 +298,9 @@ Status Backup::TakeAll() {
     }
     if (Status taken = TakeFromEach(servers); !taken.ok()) return taken;
     if (has_all()) return {};
-    if (has_.size() != had) deadline = clock_.Now() + kProgressPatience;
+    if (received_parts_.size() != had) deadline = clock_.Now() + kProgressPatience;
     if (cluster->nodes_size() == 1 && !problem_.empty()) return Unavailable(problem_);
-    std::vector<std::string> only_on = AloneOn(Missing());
+    std::vector<std::string> only_on = SoleOwnersOf(Missing());
     for (const v1::ClusterNode* node : unaddressed) {
       if (node->copies().leads() == 0 && std::ranges::count(only_on, node->node_id()) == 0)
         continue;
@@ -309,39 +314,39 @@ Status Backup::TakeAll() {
     std::erase_if(only_on, [&](const std::string& node) {
       return std::find(absent.begin(), absent.end(), node) == absent.end();
     });
-    if (!only_on.empty() || clock_.Now() >= deadline) return Lacks(only_on, absent);
+    if (!only_on.empty() || clock_.Now() >= deadline) return IncompleteError(only_on, absent);
     progress_.Show([] { return std::string("waiting for the leaders of replicated topics"); });
     if (interrupt_.Wait(kPause) == Interrupt::Cause::kSignal) return Unavailable(kInterrupted);
   }
 }
 
-Status Backup::Lacks(const std::vector<std::string>& only_on,
-                     const std::vector<std::string>& absent) const {
-  std::string cure = "see belfry cluster";
+Status Backup::IncompleteError(const std::vector<std::string>& only_on,
+                               const std::vector<std::string>& absent) const {
+  std::string remedy = "see belfry cluster";
   if (!absent.empty()) {
-    cure = fmt::format("start {}", fmt::join(absent, ", "));
+    remedy = fmt::format("start {}", fmt::join(absent, ", "));
   } else if (!problem_.empty()) {
-    cure = problem_;
+    remedy = problem_;
   } else if (moving_) {
     // A node also reports this while a shard has no leader.
-    cure =
+    remedy =
         "replicas are moving between nodes or have no leader: check belfry cluster and each node's "
         "free disk space";
   }
   std::string what = "some topics";
   if (!only_on.empty()) {
     what = fmt::format("topics stored only on {}", fmt::join(only_on, ", "));
-  } else if (needs_.empty()) {
+  } else if (needed_parts_.empty()) {
     what = "consumer groups and topics";
   } else if (Missing().begin()->starts_with("groups/")) {
     what = "replicated topics";
   }
   return Unavailable(TerminalText(fmt::format(
       "the backup would be missing {}, so nothing was saved; {}, then run the command again", what,
-      cure)));
+      remedy)));
 }
 
-// Adds the lists by which belfry restore knows that all stores and files are there.
+// Adds the lists that belfry restore uses to check that no store or file is missing.
 Status Backup::Finish() {
   if (stores_.empty())
     return FailedPrecondition("the cluster has no persistent topics; see belfry topics");
@@ -391,7 +396,7 @@ int Backup::Report(const BackupCommand& command) const {
 }  // namespace
 
 int RunBackup(const GlobalOptions& global, const BackupCommand& command) {
-  // Before there is something to remove.
+  // Catch signals before there are any files to clean up.
   Interrupt interrupt;
   auto copy = FileCopy::Begin(command.folder);
   if (!copy.ok()) return Fail(MessageOf(copy.status()));

@@ -21,7 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Duration kStartLook = std::chrono::milliseconds(20);
+constexpr Duration kStartPollInterval = std::chrono::milliseconds(20);
 
 constexpr char kConfig[] = R"([listen]
 grpc = "127.0.0.1:0"
@@ -41,8 +41,9 @@ read = [">"]
 operate = [">"]
 )";
 
-// Beside the backup there is room for another one, most likely.
-std::string PlaceFor(const std::string& backup) {
+// Uses $TMPDIR if it is set. Otherwise uses the backup's parent directory, which most likely has
+// room for a copy.
+std::string CopyDirectoryFor(const std::string& backup) {
   const char* const chosen = std::getenv("TMPDIR");
   if (chosen != nullptr && *chosen != '\0') return (fs::path(chosen) / "belfry-restore").string();
   std::error_code ignored;
@@ -50,7 +51,7 @@ std::string PlaceFor(const std::string& backup) {
   return folder.string() + "-restore";
 }
 
-// Belfryd writes {"grpc":N,...}, once it serves.
+// belfryd writes {"grpc":N,...} to the ports file once it accepts clients.
 std::string ServerIn(const std::string& ports_file) {
   std::ifstream file(ports_file);
   const std::string text{std::istreambuf_iterator<char>(file), {}};
@@ -66,7 +67,7 @@ std::string ServerIn(const std::string& ports_file) {
 
 StatusOr<BackupBroker> BackupBroker::Start(const std::string& backup, Interrupt& interrupt,
                                            Progress& progress) {
-  auto copy = FileCopy::Begin(PlaceFor(backup));
+  auto copy = FileCopy::Begin(CopyDirectoryFor(backup));
   if (!copy.ok()) {
     return Unavailable(
         fmt::format("{}; set TMPDIR to a directory with enough space for a copy of the backup",
@@ -94,7 +95,7 @@ StatusOr<BackupBroker> BackupBroker::Start(const std::string& backup, Interrupt&
        "security.password_file=" + folder + "/password", "--ports-file", ports});
   if (!belfryd.ok()) return belfryd.status();
   while (!fs::exists(ports, ignored)) {
-    if (belfryd->AwaitEnd(interrupt, kStartLook)) {
+    if (belfryd->AwaitEnd(interrupt, kStartPollInterval)) {
       return Unavailable(fmt::format("nothing was restored, because the backup cannot be read: {}",
                                      TerminalText(belfryd->LastLine())));
     }

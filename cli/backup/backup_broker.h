@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A broker of this command's own that serves a copy of a backup, so that its messages can be read.
-// It listens on loopback, and only this command knows the password. The settings of the backup do
-// not hold there: retention would remove messages.
+// A temporary broker that serves a copy of a backup, so that the backup's messages can be read. It
+// listens on loopback, and only this command knows the password. The backup's topic settings are
+// not applied, because retention would remove messages.
 //
-// Lifecycle: the broker and the copy are gone with this object. The copy is made beside the backup,
-// or in $TMPDIR if that is set.
-// Threads: Confined to the main thread. Errors: as Status, with what to do.
+// Lifecycle: the destructor stops the broker and removes the copy. The copy is made next to the
+// backup, or in $TMPDIR if that is set.
+// Threads: Confined to the main thread. Errors: a Status that says what to do.
 #pragma once
 
 #include <string>
@@ -26,9 +26,9 @@ class BackupBroker {
   static StatusOr<BackupBroker> Start(const std::string& backup, Interrupt& interrupt,
                                       Progress& progress);
 
-  // How to reach it.
+  // Returns the options for connecting to the broker.
   const GlobalOptions& access() const { return access_; }
-  // Which messages of the backup cannot be read; empty: all can.
+  // Describes the backup's corrupt messages. Empty if there are none.
   const std::string& damage() const { return damage_; }
 
  private:
@@ -39,7 +39,7 @@ class BackupBroker {
         damage_(std::move(damage)) {}
 
   FileCopy copy_;
-  // Ends before its files go.
+  // Declared after `copy_`, so that the process ends before its files are removed.
   BelfrydProcess belfryd_;
   GlobalOptions access_;
   std::string damage_;

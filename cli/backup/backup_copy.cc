@@ -26,22 +26,23 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr size_t kReadBytes = 1 << 20;
-constexpr Duration kCheckLook = std::chrono::milliseconds(500);
+constexpr Duration kCheckPollInterval = std::chrono::milliseconds(500);
 
-// Of a data directory that was copied by hand: with its tip the store would look whole, and give
-// offsets a second time. Under this name, the tip only serves to verify the copy.
+// Renames the tip of a data directory that was copied by hand. With its tip the store would look
+// complete, and would assign offsets a second time. The renamed tip is only used to verify the
+// copy.
 std::string NameInCopy(const std::string& name) {
   return name == "store/tip" ? "store/copied-tip" : name;
 }
 
-// Old replicas would give offsets a second time too, and would forget their votes. The others are
-// no data.
+// Stale replicas would also assign offsets a second time, and would have forgotten their votes. The
+// other excluded files hold no data.
 bool IsLeftOut(std::string_view name) {
   return name == "store/copied-tip" || name == "store/lock" || name == "store/ballast" ||
          name == kManifestFile || name.starts_with("backup/") || name.starts_with("replicas/");
 }
 
-// A broker holds it while it runs.
+// A running broker holds the lock file.
 bool IsLocked(const fs::path& lock) {
   const int fd = open(lock.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return false;
@@ -64,12 +65,12 @@ Status CopyFile(const fs::path& from, const std::string& name, FileCopy& copy) {
       fmt::format("cannot read {}: {}", TerminalText(from.string()), std::strerror(errno)));
 }
 
-// What belfryd says of the folder, or why it cannot be used.
+// Runs belfryd to complete and verify the copy. Returns its report, or why the copy is unusable.
 StatusOr<CheckedBackup> Complete(const std::string& folder, Interrupt& interrupt,
                                  Progress& progress) {
   auto belfryd = BelfrydProcess::Start({"--complete-restore", folder});
   if (!belfryd.ok()) return belfryd.status();
-  while (!belfryd->AwaitEnd(interrupt, kCheckLook)) {
+  while (!belfryd->AwaitEnd(interrupt, kCheckPollInterval)) {
     if (interrupt.Ending()) return Unavailable(kRestoreInterrupted);
     progress.Show([] { return std::string("verifying the restored topics"); });
   }
@@ -88,7 +89,7 @@ StatusOr<CheckedBackup> Complete(const std::string& folder, Interrupt& interrupt
 std::string WhyNoBackup(const std::string& folder) {
   const fs::path backup = folder;
   int fd = -1;
-  // Of one node, and of a cluster.
+  // A cluster backup has a "parts" file, and a single-node backup has a store.
   for (const char* const file : {"parts", "store/db/CURRENT"}) {
     if (fd < 0) fd = open((backup / file).c_str(), O_RDONLY | O_CLOEXEC);
   }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A folder that belfry backup has written, copied and made the data directory of one node. belfryd
-// completes and checks the copy, because it knows stores (broker/store/backup/restoring.h).
+// Copies a directory written by belfry backup, and turns the copy into the data directory of one
+// node. belfryd completes and verifies the copy, because only it knows the store's format
+// (broker/store/backup/restoring.h).
 //
-// Threads: a function; it blocks on the disk. Errors: as Status, with what to do; the copy is of no
-// use then.
+// Threads: functions that block on the disk. Errors: a Status that says what to do; the copy is
+// then unusable.
 #pragma once
 
 #include <cstdint>
@@ -22,14 +23,14 @@ inline constexpr char kRestoreInterrupted[] =
 
 struct CheckedBackup {
   uint64_t topics = 0;
-  // Which messages cannot be read; empty: all can.
+  // Describes the corrupt messages. Empty if there are none.
   std::string damage{};
 };
 
-// Empty: `folder` can be read as a backup.
+// Returns why `folder` cannot be read as a backup, or an empty string if it can.
 std::string WhyNoBackup(const std::string& folder);
 
-// Into copy.partial().
+// Copies the backup into copy.partial(), and verifies it there.
 StatusOr<CheckedBackup> CopyBackup(const std::string& backup, FileCopy& copy, Interrupt& interrupt,
                                    Progress& progress);
 

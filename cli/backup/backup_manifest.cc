@@ -56,7 +56,7 @@ StatusOr<std::string> ManifestOf(const std::string& folder) {
 Status CheckManifest(const std::string& backup) {
   const fs::path folder = backup;
   std::error_code unknown;
-  // A broker has used the folder as its data directory, and has changed the files.
+  // A lock file means that a broker has used this as its data directory, and has changed the files.
   if (fs::exists(folder / "store/lock", unknown)) return {};
   std::ifstream file(folder / kManifestFile);
   if (!file)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The file "manifest" of a backup, by which a restore notices a missing or truncated file:
+// A backup's "manifest" file, which lets a restore detect a missing or truncated file:
 //
 //     manifest = "belfry-backup-manifest 1\n" (size " " path "\n")* "end\n"
 //
@@ -21,7 +21,7 @@ inline constexpr std::string_view kManifestFile = "manifest";
 // Returns the manifest of the files in `folder`.
 StatusOr<std::string> ManifestOf(const std::string& folder);
 
-// Checks that each file in the manifest of `backup` is there, with its size.
+// Checks that each file in the manifest of `backup` exists and has the recorded size.
 Status CheckManifest(const std::string& backup);
 
 }  // namespace belfry::cli

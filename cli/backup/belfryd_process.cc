@@ -20,15 +20,15 @@ namespace {
 
 constexpr int kCannotRun = 127;
 
-// In the new process, where only what is safe in a signal handler may be called.
-[[noreturn]] void Become(const char* program, char* const* words, char* const* environment,
-                         int output, pid_t parent) {
+// Runs in the forked child, which may only call async-signal-safe functions.
+[[noreturn]] void ExecChild(const char* program, char* const* words, char* const* environment,
+                            int output, pid_t parent) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
-  // It may have ended before that.
+  // The parent may have exited before the prctl call.
   if (getppid() != parent) _exit(kCannotRun);
   dup2(output, STDOUT_FILENO);
   dup2(output, STDERR_FILENO);
-  // Signals are blocked here.
+  // The child inherits the parent's blocked signals, so unblock them.
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -36,7 +36,7 @@ constexpr int kCannotRun = 127;
   _exit(kCannotRun);
 }
 
-// The settings and systemd's variables are meant for the broker that serves, not for this one.
+// BELFRYD_* and systemd's variables are meant for the production broker, not for this child.
 std::vector<char*> EnvironmentWithoutSettings() {
   std::vector<char*> variables;
   for (char** variable = environ; *variable != nullptr; ++variable) {
@@ -75,7 +75,7 @@ StatusOr<BelfrydProcess> BelfrydProcess::Start(const std::vector<std::string>& o
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return Unavailable(std::strerror(errno));
   const pid_t parent = getpid();
   const pid_t child = fork();
-  if (child == 0) Become(program.c_str(), words.data(), environment.data(), ends[1], parent);
+  if (child == 0) ExecChild(program.c_str(), words.data(), environment.data(), ends[1], parent);
   const int error = errno;
   close(ends[1]);
   if (child > 0) return BelfrydProcess(child, ends[0]);
@@ -86,7 +86,7 @@ StatusOr<BelfrydProcess> BelfrydProcess::Start(const std::vector<std::string>& o
 BelfrydProcess::BelfrydProcess(BelfrydProcess&& other) noexcept
     : child_(std::exchange(other.child_, 0)),
       output_(std::exchange(other.output_, -1)),
-      said_(std::move(other.said_)) {}
+      output_text_(std::move(other.output_text_)) {}
 
 BelfrydProcess::~BelfrydProcess() {
   if (child_ != 0) {
@@ -103,14 +103,14 @@ bool BelfrydProcess::AwaitEnd(Interrupt& interrupt, Duration patience) {
   if (cause != Interrupt::Cause::kInput) return false;
   std::array<char, 4096> bytes;
   const ssize_t count = read(output_, bytes.data(), bytes.size());
-  if (count > 0) said_.append(bytes.data(), static_cast<size_t>(count));
+  if (count > 0) output_text_.append(bytes.data(), static_cast<size_t>(count));
   return count <= 0;
 }
 
 bool BelfrydProcess::Succeeded() { return ExitStatus(std::exchange(child_, 0)) == 0; }
 
 std::string BelfrydProcess::LastLine() const {
-  std::string_view line = said_;
+  std::string_view line = output_text_;
   while (line.ends_with('\n')) line.remove_suffix(1);
   line.remove_prefix(line.rfind('\n') + 1);
   constexpr std::string_view kName = "belfryd: ";

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The belfryd beside this program, run for a command that needs what only the broker knows: stores.
+// Runs the belfryd next to this program as a child process, for commands that need to open a store.
 //
-// Lifecycle: ends with this object, and with this program, however that ends.
-// Threads: Confined to the main thread. Fails: with why it cannot be run.
+// Lifecycle: the child is killed when this object is destroyed, or when this program ends in any
+// way.
+// Threads: Confined to the main thread. Errors: Start returns why belfryd cannot be run.
 #pragma once
 
 #include <sys/types.h>
@@ -24,22 +25,22 @@ class BelfrydProcess {
   BelfrydProcess(BelfrydProcess&& other) noexcept;
   BelfrydProcess& operator=(BelfrydProcess&&) = delete;
 
-  // Whether belfryd has ended, or is about to. False as well: `patience` is over, or a signal asks
-  // this program to end.
+  // Returns true if belfryd has exited or is about to. Returns false when belfryd prints something,
+  // `patience` expires, or a signal asks this program to end.
   bool AwaitEnd(Interrupt& interrupt, Duration patience);
-  // After AwaitEnd was true.
+  // Returns true if belfryd exited with status 0. Call after AwaitEnd has returned true.
   bool Succeeded();
-  // The last line that belfryd has printed, without its name: what went before is about what led to
-  // it.
+  // Returns the last line that belfryd printed, without the program's name. Earlier lines only
+  // describe what led up to it.
   std::string LastLine() const;
 
  private:
   BelfrydProcess(pid_t child, int output) : child_(child), output_(output) {}
 
-  // 0: it has ended.
+  // Zero once the child has been reaped.
   pid_t child_;
   int output_;
-  std::string said_;
+  std::string output_text_;
 };
 
 }  // namespace belfry::cli

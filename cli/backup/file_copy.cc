@@ -31,7 +31,7 @@ Status Sync(const std::string& path) {
   return synced ? Status() : Cannot("write", path, std::strerror(error));
 }
 
-// What another program sends must not lead out of the folder.
+// File names come from another program, and must not escape the directory.
 bool StaysBelow(const fs::path& file) {
   if (file.empty() || file.is_absolute()) return false;
   for (const fs::path& part : file) {
@@ -64,7 +64,7 @@ StatusOr<FileCopy> FileCopy::Begin(const std::string& folder, Owner owner) {
   }
   const std::string around = fs::path(plain).parent_path().string();
   if (!exists) fs::create_directories(around, error);
-  // For us alone, because it has what clients have published.
+  // mkdtemp makes the directory private to this user, because it holds clients' messages.
   std::string partial = (exists ? plain + "/.partial" : plain + ".partial") + "-XXXXXX";
   if (mkdtemp(partial.data()) == nullptr) return Cannot("make", partial, std::strerror(errno));
   FileCopy copy(plain, partial);
@@ -125,7 +125,7 @@ Status FileCopy::Close(OpenFile& file) {
   return synced ? Status() : Cannot("write", partial_ + "/" + file.name, std::strerror(error));
 }
 
-Status FileCopy::GiveAway(const std::string& path) const {
+Status FileCopy::ChangeOwner(const std::string& path) const {
   if (!owner_ || lchown(path.c_str(), owner_->user, owner_->group) == 0) return {};
   return Cannot("change the owner of", path, std::strerror(errno));
 }
@@ -138,12 +138,12 @@ Status FileCopy::Finish() {
   for (fs::recursive_directory_iterator at(partial_, error), end; !error && at != end;
        at.increment(error)) {
     const std::string path = at->path().string();
-    if (Status given = GiveAway(path); !given.ok()) return given;
+    if (Status given = ChangeOwner(path); !given.ok()) return given;
     if (!at->is_directory(error)) continue;
     if (Status synced = Sync(path); !synced.ok()) return synced;
   }
   if (error) return Cannot("read", partial_, error.message());
-  if (Status given = GiveAway(partial_); !given.ok()) return given;
+  if (Status given = ChangeOwner(partial_); !given.ok()) return given;
   if (Status synced = Sync(partial_); !synced.ok()) return synced;
   if (fs::exists(folder_, error)) {
     if (Status moved = MoveIntoFolder(); !moved.ok()) return moved;
@@ -156,7 +156,7 @@ Status FileCopy::Finish() {
   return Sync(fs::path(folder_).parent_path().string());
 }
 
-// Of the folder itself nothing changes: it may be a mount point, or a link to one.
+// Leaves the target directory itself in place, because it may be a mount point or a link to one.
 Status FileCopy::MoveIntoFolder() {
   std::error_code error;
   for (const fs::directory_entry& entry : fs::directory_iterator(partial_, error)) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A folder of files that appears whole or not at all: they are written into a folder of their own,
-// beside it or, if it is there and empty, in it, and synced to the disk before they get their
-// names.
+// Writes a directory of files that appears completely or not at all. The files go to a temporary
+// directory next to the target, or inside the target if that exists and is empty. They are synced
+// to disk before they are renamed into place.
 //
-// Threads: Confined to its owner. Errors: as Status, naming the file and the system's words; then
-// what was written is removed.
+// Threads: Confined to its owner. Errors: a Status with the file's name and the system's error
+// text. The destructor removes an unfinished copy.
 #pragma once
 
 #include <sys/types.h>
@@ -25,22 +25,23 @@ class FileCopy {
  public:
   enum class Owner {
     kSelf,
-    // That of the folder, or of the one around it: root may write what the broker's user reads.
+    // The owner of the target directory, or of its parent, so that root can write files for the
+    // broker's user.
     kOfFolder,
   };
-  // `folder` is not there yet, or empty.
+  // `folder` must not exist, or must be empty.
   static StatusOr<FileCopy> Begin(const std::string& folder, Owner owner = Owner::kSelf);
   ~FileCopy();
   FileCopy(FileCopy&& other) noexcept;
   FileCopy& operator=(FileCopy&&) = delete;
 
-  // Pieces of one file follow each other among those of their `source`.
-  // `file` is below the folder, with slashes.
+  // Appends `bytes` to `file`, a slash-separated path relative to the directory. Each `source` must
+  // send the pieces of a file consecutively.
   Status Append(std::string_view file, std::string_view bytes, const std::string& source = "");
-  // They get their names.
+  // Syncs the files and renames them into place.
   Status Finish();
 
-  // Where they are until then.
+  // Returns the temporary directory that holds the files until Finish.
   const std::string& partial() const { return partial_; }
   uint64_t files() const { return files_; }
   uint64_t bytes() const { return bytes_; }
@@ -53,19 +54,19 @@ class FileCopy {
     int fd = -1;
   };
   Status Close(OpenFile& file);
-  Status GiveAway(const std::string& path) const;
+  Status ChangeOwner(const std::string& path) const;
   Status MoveIntoFolder();
 
   std::string folder_;
-  // Empty: it has its name, or was moved elsewhere.
+  // Empty after Finish, and in a moved-from object.
   std::string partial_;
-  // Who gets them; none: they stay ours.
   struct User {
     uid_t user;
     gid_t group;
   };
+  // The new owner of the files. Nullopt if this process's user keeps them.
   std::optional<User> owner_;
-  // By source.
+  // The file that each source is writing.
   std::map<std::string, OpenFile> open_;
   uint64_t files_ = 0;
   uint64_t bytes_ = 0;

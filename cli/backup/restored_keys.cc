@@ -14,7 +14,7 @@ constexpr char kNewerUid[] = "newer";
 
 void RestoredKeys::OnBrokerMessage(const Message& message) {
   Last& last = keys_[std::string(message.key())];
-  // The broker's own removal of an expired entry is no newer than that entry.
+  // The broker's own removal of an expired entry does not count as newer than that entry.
   const bool has_expired =
       message.Header(kRemovedHeader) == "expired" && !message.Header(kRestoredHeader);
   if (!has_expired || last.awaited.empty()) last.awaited = message.uid();

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Keeps belfry restore --topic from replacing an entry of a key-value topic that is newer than the
-// backup. A message of a key is restored only if the broker's last message of that key is the one
-// before it in the backup, or if there is none. It is published with a condition that says so,
-// which also protects what an application writes while the command runs. A deletion leaves nothing
-// for a condition to fail on, so the command follows the log, and repeats one that it has undone.
+// Keeps belfry restore --topic from replacing a key-value entry that is newer than the backup. A
+// message is restored only if the broker's latest message for its key is its predecessor in the
+// backup, or if the broker has none. The publish is conditional on that, which also protects what
+// an application writes while the command runs. A deletion leaves nothing for a condition to fail
+// on, so the command follows the log, and repeats any deletion that it has undone.
 //
 // Threads: Confined to the main thread. Lifecycle: one for each topic.
 #pragma once
@@ -22,27 +22,30 @@ namespace belfry::cli {
 
 class RestoredKeys {
  public:
-  // First the broker's messages, in order, and then its entries.
+  // Call with each message in the broker's log, in order, and then with each of its entries.
   void OnBrokerMessage(const Message& message);
 
-  // For each message of the backup, in order: the value of its header belfry-if. None: it must not
-  // be published, because the broker has it already, or something newer.
+  // Call with each message of the backup, in order. Returns the value of its belfry-if header, or
+  // nullopt if it must not be published because the broker already has it or something newer.
   std::optional<std::string> ConditionFor(const Message& message);
-  // Whether the broker's entry of that key came from this backup, but may have expired since.
+  // Returns true if the broker's entry for the key came from this backup, but may have expired
+  // since.
   bool MayHaveExpired(const Message& message) const;
   void OnPublished(const Message& message, const PublishOutcome& outcome, bool is_removal);
-  // Each message that the broker has stored since OnBrokerMessage, in order.
+  // Call with each message that the broker has stored since OnBrokerMessage, in order.
   void OnLaterMessage(const Message& message);
-  // By key, the restored entries that have come after a deletion: the condition for removing each.
+  // Returns the keys that were restored after an application deleted them, each with the condition
+  // for removing its entry again.
   std::map<std::string, std::string> TakeRevived() { return std::exchange(revived_, {}); }
 
  private:
   struct Last {
-    // Until the backup has come to it: the uid of the broker's last message. Empty afterwards.
+    // The uid of the broker's latest message for the key. Cleared when the restore reaches that
+    // message.
     std::string awaited;
     std::string condition = "absent";
     bool expires = false;
-    // An application has deleted the key while the command ran.
+    // Set if an application deleted the key while the command ran.
     bool was_deleted = false;
   };
 

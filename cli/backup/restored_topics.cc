@@ -26,9 +26,9 @@
 namespace belfry::cli {
 namespace {
 
-// Publishes without an outcome: a disk syncs them together.
+// The maximum number of publishes in flight. The broker syncs them to disk together.
 constexpr size_t kWindow = 1000;
-// A group of nodes may get another leader meanwhile.
+// Long enough for a shard to elect a new leader.
 constexpr Duration kPublishPatience = std::chrono::seconds(30);
 
 constexpr size_t kNamesShown = 8;
@@ -41,26 +41,27 @@ std::string NamesText(const std::vector<std::string>& names) {
   return text;
 }
 
-// Which message of its log it is.
+// Returns OFFSET@TIME, which identifies the message within its log.
 std::string PlaceOf(const Message& message) {
   const MessageFields fields = FieldsOf(message);
   return fmt::format("{}@{}", fields.position.value_or(Position()).offset,
                      Rfc3339(fields.time_unix_us));
 }
 
-// A message may come back for the second time. Without an origin, the header was only forwarded.
+// Returns the message's original OFFSET@TIME, even if it was restored before. A message without an
+// origin has only forwarded the header.
 std::string FirstPlaceOf(const Message& message) {
   const auto place = message.Header(kRestoredHeader);
   return place && message.Header(kOriginHeader) ? std::string(*place) : PlaceOf(message);
 }
 
-// Tells a message that 0.3 has restored from one that only forwards its header.
-std::string CopyOf(std::string_view place, const Message& message) {
+// Distinguishes a message restored by release 0.3 from one that only forwards its header.
+std::string FingerprintOf(std::string_view place, const Message& message) {
   const std::hash<std::string_view> hash;
   return fmt::format("{} {} {}", place, hash(message.key()), hash(message.payload()));
 }
 
-// What release 0.3 has restored has no origin, but a header with OFFSET@TIME of the original.
+// A message restored by release 0.3 has no origin, only a header with the original's OFFSET@TIME.
 std::optional<uint64_t> RestoredOffsetOf(const Message& message) {
   const std::string_view place = message.Header(kRestoredHeader).value_or("");
   uint64_t offset = 0;
@@ -68,7 +69,7 @@ std::optional<uint64_t> RestoredOffsetOf(const Message& message) {
   return read.ec == std::errc() ? std::optional(offset) : std::nullopt;
 }
 
-// What is left of its time to live; none: it has no such limit.
+// Returns the message's remaining time to live, or nullopt if it has no TTL.
 std::optional<std::chrono::milliseconds> TtlLeft(const Message& message) {
   const std::optional<Duration> ttl =
       belfry::ParseDuration(message.Header(kValueTtlHeader).value_or(""));
@@ -77,14 +78,14 @@ std::optional<std::chrono::milliseconds> TtlLeft(const Message& message) {
                                                        std::chrono::system_clock::now());
 }
 
-// An expired value comes back as its removal, because it has replaced an earlier one.
+// An expired entry is restored as a removal, because it replaced an earlier value.
 bool HasExpired(const Message& message) {
   const auto left = TtlLeft(message);
   return left && left->count() <= 0;
 }
 
-// `condition` empty: there is none. The broker recognizes a restore by the order of the last
-// headers (broker/core/publishing/identity_headers.h).
+// An empty `condition` makes the publish unconditional. The broker recognizes a restore by the
+// order of the last headers (broker/core/publishing/identity_headers.h).
 PublishOptions OptionsOf(const Message& message, bool has_expired, const std::string& condition,
                          Duration patience) {
   PublishOptions options;
@@ -118,7 +119,7 @@ RestoredTopics::RestoredTopics(const GlobalOptions& global, const RestoreCommand
 
 Status RestoredTopics::Connect() {
   ClientOptions options = OptionsFor(global_);
-  // It may be called before Create returns.
+  // `on_state` may be called before Create returns.
   std::promise<Client*> made;
   options.on_state = [this, client = made.get_future().share()](const StateChange& change) {
     last_reason_.Note(change);
@@ -156,7 +157,7 @@ Status RestoredTopics::Select(const GlobalOptions& backup) {
                               others.empty() ? "none" : NamesText(others)));
 }
 
-StatusOr<RestoredTopics::Found> RestoredTopics::Look(const std::string& topic) {
+StatusOr<RestoredTopics::Found> RestoredTopics::Classify(const std::string& topic) {
   FetchOptions options;
   // Unlike the earliest offset, this also gives the end of a log that has no messages left.
   options.start = Start::AtOffset(0);
@@ -178,12 +179,12 @@ StatusOr<RestoredTopics::Found> RestoredTopics::Look(const std::string& topic) {
     options.start = Start::AtOffset(offset);
     bool has = false;
     backup_->Fetch(topic, options, [&](const Message& message) {
-      has = CopyOf(PlaceOf(message), message) == CopyOf(place, *first);
+      has = FingerprintOf(PlaceOf(message), message) == FingerprintOf(place, *first);
       return true;
     });
     return has;
   };
-  // The log may have got another epoch since the backup.
+  // The log may have started a new epoch since the backup.
   if (backup_has(first->position().value_or(Position()).offset, PlaceOf(*first))) {
     return Found::kSameLog;
   }
@@ -205,7 +206,7 @@ Status RestoredTopics::Check() {
   std::vector<std::string> used;
   std::vector<std::string> without_keys;
   for (Topic& topic : topics_) {
-    const auto found = Look(topic.name);
+    const auto found = Classify(topic.name);
     if (!found.ok()) return found.status();
     topic.found = *found;
     if (*found == Found::kNoReplay) live.push_back(topic.name);
@@ -235,7 +236,7 @@ Status RestoredTopics::Check() {
                   NamesText(used)));
 }
 
-bool RestoredTopics::Settle(Topic& topic, size_t left) {
+bool RestoredTopics::AwaitPublishes(Topic& topic, size_t left) {
   for (; outcomes_.size() > left; outcomes_.pop_front()) {
     Publishing& oldest = outcomes_.front();
     PublishOutcome outcome = oldest.outcome.get();
@@ -270,7 +271,8 @@ StatusOr<bool> RestoredTopics::ReadBroker(const Topic& topic) {
     if (const auto place = message.Header(kRestoredHeader)) {
       has_restored =
           has_restored || topic.found == Found::kRestored || message.Header(kOriginHeader);
-      present_.insert(message.Header(kOriginHeader) ? message.uid() : CopyOf(*place, message));
+      present_.insert(message.Header(kOriginHeader) ? message.uid()
+                                                    : FingerprintOf(*place, message));
     }
     return note_key(message);
   });
@@ -292,7 +294,7 @@ StatusOr<bool> RestoredTopics::ReadBroker(const Topic& topic) {
 }
 
 void RestoredTopics::CatchUp(Topic& topic) {
-  Settle(topic, 0);
+  AwaitPublishes(topic, 0);
   if (!keys_) return;
   FetchOptions options;
   options.start = Start::AtOffset(read_to_);
@@ -318,18 +320,18 @@ void RestoredTopics::CatchUp(Topic& topic) {
   }
 }
 
-void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool is_back) {
+void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool was_restored) {
   // Messages without a key are the topic's ordinary traffic.
   const bool is_conditional = keys_ && !message.key().empty();
   std::optional<std::string> condition = "";
   if (is_conditional) {
-    // Its condition is the position of the message before it.
+    // The condition is the position of the key's previous message, so wait for that publish.
     const std::string key(message.key());
-    while (busy_keys_.contains(key)) Settle(topic, outcomes_.size() - 1);
+    while (busy_keys_.contains(key)) AwaitPublishes(topic, outcomes_.size() - 1);
     condition = keys_->ConditionFor(message);
-    if (!condition && !is_back) ++topic.superseded;
+    if (!condition && !was_restored) ++topic.superseded;
   }
-  if (is_back || !condition || !problem_.empty()) return;
+  if (was_restored || !condition || !problem_.empty()) return;
   const bool has_expired = HasExpired(message);
   const std::string_view payload = has_expired ? "" : message.payload();
   const auto publish = [&](const std::string& only_if) {
@@ -351,16 +353,18 @@ void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool i
 Status RestoredTopics::Publish(Topic& topic) {
   const StatusOr<bool> has_removed = ReadBroker(topic);
   if (!has_removed.ok()) return has_removed.status();
-  // Then all messages before the first that is still there were back.
+  // If retention has removed restored messages, everything before the first message that is still
+  // present counts as restored.
   bool removed = *has_removed;
   bool has_skipped = false;
   size_t taken = 0;
   const auto take = [&](const Message& message) {
-    // Members and leases belong to the clients that run now, which write them again by themselves.
+    // Skip ephemeral keys (members and leases): they belong to running clients, which write them
+    // again.
     const std::string_view why = message.Header(kRemovedHeader).value_or("");
     if (message.Header(kHoldHeader) || why == "left" || why == "gone") return true;
-    const bool is_present =
-        present_.contains(message.uid()) || present_.contains(CopyOf(PlaceOf(message), message));
+    const bool is_present = present_.contains(message.uid()) ||
+                            present_.contains(FingerprintOf(PlaceOf(message), message));
     if (is_present) {
       ++topic.present;
       removed = false;
@@ -371,11 +375,11 @@ Status RestoredTopics::Publish(Topic& topic) {
     progress_.Show([&] {
       return fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
     });
-    return Settle(topic, kWindow) && !interrupt_.Ending();
+    return AwaitPublishes(topic, kWindow) && !interrupt_.Ending();
   };
   FetchOptions options;
   options.patience = Millis(global_.timeout);
-  // Values of keys are there when retention has removed their messages from the log.
+  // Key-value entries remain after retention has removed their messages from the log.
   options.start = Start::State();
   FetchResult result;
   if (topic.floor != 0) {
@@ -437,7 +441,7 @@ int RestoredTopics::Report(bool is_complete) const {
 }
 
 int RestoredTopics::Run() {
-  // Before a large backup is copied for nothing.
+  // Connect first, so that a large backup is not copied in vain.
   if (Status connected = Connect(); !connected.ok()) return Fail(MessageOf(connected));
   const auto backup = BackupBroker::Start(command_.backup, interrupt_, progress_);
   if (!backup.ok()) return Fail(MessageOf(backup.status()));

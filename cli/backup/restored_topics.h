@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// belfry restore --topic: publishes the messages of a backup to a running broker, topic by topic,
-// in their order. Each keeps its uid, by which a second run knows what is back, and continues.
+// belfry restore --topic: publishes the messages of a backup to a running broker, topic by topic
+// and in order. Each message keeps its uid, so a second run can skip what is already restored.
 //
 // Lifecycle: Run once. Threads: Confined to the main thread.
-// Fails: by saying so on standard error; what was published until then stays.
+// Errors: printed to standard error. Messages published before an error remain.
 #pragma once
 
 #include <cstdint>
@@ -31,16 +31,16 @@ class RestoredTopics {
  public:
   RestoredTopics(const GlobalOptions& global, const RestoreCommand& command, Interrupt& interrupt);
 
-  // The exit status.
+  // Returns the exit status.
   int Run();
 
  private:
-  // What the broker has of a topic.
+  // What the running broker holds for a topic.
   enum class Found {
     kNothing,
-    // Its log begins with messages of a restore.
+    // A log that begins with restored messages.
     kRestored,
-    // The log of the backup: the topic was not deleted.
+    // The same log as in the backup: the topic was not deleted.
     kSameLog,
     // Messages, entries or offsets that are not from the backup.
     kOtherLog,
@@ -49,40 +49,42 @@ class RestoredTopics {
   struct Topic {
     std::string name;
     Found found = Found::kNothing;
-    // The first offset of its log in the backup.
+    // The first offset of the topic's log in the backup.
     uint64_t floor = 0;
     uint64_t published = 0;
-    // Were back before.
+    // Messages that an earlier run has restored.
     uint64_t present = 0;
-    // Left out, because the broker has a newer entry of their key.
+    // Messages left out because the broker has a newer entry for their key.
     uint64_t superseded = 0;
   };
   struct Publishing {
     Message message;
     std::future<PublishOutcome> outcome;
-    // Without a value, so that it removes its key's entry.
+    // Set if the message has no payload, and so removes its key's entry.
     bool is_removal = false;
     bool is_conditional = false;
   };
 
   Status Connect();
-  // Those of the backup that match.
+  // Fills `topics_` with the backup's topics that match the filter.
   Status Select(const GlobalOptions& backup);
-  StatusOr<Found> Look(const std::string& topic);
-  // All topics, before anything is published.
-  // Whether the backup has entries of a topic that is not a key-value topic in the broker.
+  StatusOr<Found> Classify(const std::string& topic);
+  // Returns true if the backup has entries for a topic that has no key-value store in the broker.
   bool LacksKeys(const std::string& topic);
+  // Checks all topics before anything is published.
   Status Check();
-  // Fills in keys_ and present_. True: retention has removed the oldest messages that were back.
+  // Fills `keys_` and `present_`. Returns true if retention has removed the oldest restored
+  // messages.
   StatusOr<bool> ReadBroker(const Topic& topic);
   Status Publish(Topic& topic);
-  // Reads what the broker has stored of a key-value topic meanwhile, and repeats the deletions
-  // that the restore has undone.
+  // Reads what the broker has stored in a key-value topic meanwhile, and repeats the deletions that
+  // the restore has undone.
   void CatchUp(Topic& topic);
-  // `is_back`: an earlier run has published it.
-  void PublishMessage(Topic& topic, const Message& message, bool is_back);
-  // Until at most `left` publishes have no outcome. False: one has failed, now or before.
-  bool Settle(Topic& topic, size_t left);
+  // `was_restored` is true if an earlier run has published the message.
+  void PublishMessage(Topic& topic, const Message& message, bool was_restored);
+  // Waits until at most `left` publishes are in flight. Returns false if any publish has failed,
+  // now or earlier.
+  bool AwaitPublishes(Topic& topic, size_t left);
   int Report(bool is_complete) const;
 
   const GlobalOptions& global_;
@@ -91,10 +93,10 @@ class RestoredTopics {
   const SystemClock clock_;
   Progress progress_;
   std::vector<Topic> topics_;
-  // In the order of the publishes.
+  // The publishes in flight, oldest first.
   std::deque<Publishing> outcomes_;
-  // Of the topic that is being restored: the uids of the broker's messages; its keys, unless it is
-  // no key-value topic; and the keys that wait for an outcome.
+  // The state of the topic that is being restored: the uids of the broker's messages, its keys
+  // (nullopt without a key-value store), and the keys with a publish in flight.
   std::unordered_set<std::string> present_;
   std::optional<RestoredKeys> keys_;
   std::unordered_set<std::string> busy_keys_;

@@ -21,7 +21,7 @@ namespace {
 constexpr Duration kCompletionPatience = std::chrono::seconds(2);
 constexpr size_t kCompletedTopicsMax = 1000;
 
-// Null if the options are wrong, or a password would have to be typed.
+// Returns null if the options are invalid, or if a password would have to be typed.
 std::unique_ptr<Admin> AdminFor(const std::vector<std::string>& options) {
   std::vector<const char*> arguments = {"belfry", "status"};
   for (const std::string& option : options) arguments.push_back(option.c_str());
@@ -54,7 +54,7 @@ std::vector<std::string> NamesFor(const Completions& completions, const std::str
   request.set_cluster(true);
   request.set_limit(kCompletedTopicsMax);
   request.set_glob(typed.substr(0, typed.find_first_of("*?[\\")) + "*");
-  // Without an answer there are no names to offer.
+  // Ignore errors: a failed listing just offers no names.
   (void)admin->ListTopics(request, kCompletionPatience, [&](const v1::TopicStatus& topic) {
     if (!topic.topic().empty()) names.push_back(topic.topic());
     return names.size() < kCompletedTopicsMax;

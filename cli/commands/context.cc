@@ -17,7 +17,7 @@
 namespace belfry::cli {
 namespace {
 
-// Empty: the context does not set it.
+// Returns an empty string if the context does not set the option.
 std::string ShownOption(const Context& context, std::string_view option) {
   const auto found = context.find(option);
   if (found == context.end()) return "";
@@ -69,7 +69,8 @@ int ShowContext(const GlobalOptions& global, const std::string& name) {
   return PrintBlock(global.json ? ContextJson(name, *context) : text) ? 0 : Fail(kCannotWrite);
 }
 
-// See UseServer in connection_options.cc.
+// Warns if an environment variable overrides the current context. See UseServer in
+// connection_options.cc.
 void RemarkOnOverride(const std::string& current) {
   for (const char* const variable : {"BELFRY_CONTEXT", "BELFRY_SERVER", "BELFRY_URL"}) {
     const char* const value = std::getenv(variable);

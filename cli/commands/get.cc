@@ -27,7 +27,7 @@
 namespace belfry::cli {
 namespace {
 
-// With those of one more entry, they fit into a request.
+// This many holders, plus those of one more entry, fit into one request.
 constexpr int kHoldersAtOnce = 128;
 
 class GetRun {
@@ -44,7 +44,7 @@ class GetRun {
     std::vector<std::string> holders;
   };
 
-  // False: standard output takes no more.
+  // Returns false if standard output cannot be written.
   bool Print(const Message& message);
   bool PrintWaiting();
   std::multimap<std::string, v1::SubscriptionStatus> FindHolders();
@@ -53,7 +53,7 @@ class GetRun {
   const GetCommand& command_;
   const bool on_terminal_ = isatty(STDOUT_FILENO) == 1;
   Printer printer_;
-  // Entries wait until their holders are looked up together.
+  // Entries are buffered so that their holders can be looked up in one request.
   std::vector<Entry> waiting_;
   v1::FindHoldersRequest request_;
   std::unique_ptr<Admin> admin_;
@@ -71,7 +71,7 @@ bool GetRun::Print(const Message& message) {
   } else if (!command_.key) {
     entry.line = ValueText(value);
   } else {
-    // Scripts get the bytes as they are.
+    // Scripts get the raw bytes.
     entry.line = on_terminal_ ? TerminalText(value.payload) : std::string(value.payload);
   }
   for (const auto& [name, hold] : value.headers) {
@@ -87,7 +87,7 @@ bool GetRun::Print(const Message& message) {
   return !is_due || PrintWaiting();
 }
 
-// An older broker names none.
+// Returns no holders if the broker is too old to report them.
 std::multimap<std::string, v1::SubscriptionStatus> GetRun::FindHolders() {
   std::multimap<std::string, v1::SubscriptionStatus> found;
   if (request_.holders().empty()) return found;

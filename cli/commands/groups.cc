@@ -87,7 +87,7 @@ bool NeedsConfirmation(const GroupCommand& command) {
                           (command.action == Action::kDiscard && command.all));
 }
 
-// `group` is null if the group's figures are unknown.
+// Describes what the command will discard. `group` is null if the group's status is unknown.
 std::string LossOf(const GroupCommand& command, const v1::GroupStatus* group) {
   const std::string name = "consumer group " + TerminalText(command.group);
   if (command.action == GroupCommand::Action::kDiscard) {

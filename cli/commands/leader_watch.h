@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// While a node is replaced, tells a lost majority from a change of leaders.
+// Distinguishes lost quorum from leader changes while a node is being replaced.
 //
 // Threads: Confined.
 #pragma once
@@ -13,11 +13,12 @@ namespace belfry::cli {
 
 class LeaderWatch {
  public:
-  // Polls in a row in which some group has no leader and no copy is completed.
+  // The limit of consecutive polls in which some shard has no leader and no replica is completed.
   static constexpr int kPollsMax = 6;
 
-  // Once for each poll. `whole`: the complete copies of the node that is replaced. Leaders change
-  // often while copies arrive, so each poll may find another group between two leaders.
+  // Call once per poll. `whole` is the number of complete replicas on the node being replaced.
+  // Leaders change often while replicas are copied, so each poll may find a different shard between
+  // two leaders.
   bool MajorityMayBeLost(const v1::ListNodesResponse& cluster, uint64_t whole) {
     const bool is_stalled = whole <= last_whole_ && SomeLackLeaders(cluster);
     last_whole_ = whole;
@@ -26,7 +27,7 @@ class LeaderWatch {
   }
 
   static bool SomeLackLeaders(const v1::ListNodesResponse& cluster) {
-    // For each number of copies.
+    // The number of shards for each replication factor.
     constexpr uint32_t kGroups = 16;
     uint32_t leaders = 0;
     for (const v1::ClusterNode& node : cluster.nodes()) leaders += node.copies().leads();

@@ -9,7 +9,7 @@
 
 namespace belfry::cli {
 
-// With a topic, waits until the nodes have counted its publishers for a second.
+// If the command names a topic, waits until the nodes have counted its publishers for a second.
 StatusOr<v1::ListPublishersResponse> CountPublishers(Admin& admin, const PublishersCommand& command,
                                                      Duration patience);
 

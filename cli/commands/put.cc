@@ -42,7 +42,7 @@ int RunPut(const GlobalOptions& global, const PutCommand& command) {
       !PrintBlock(global.json ? ChangeJson(outcome) : ChangeText(outcome))) {
     return Fail(kCannotWrite);
   }
-  // The text of an increment is only its sum, for scripts.
+  // An increment prints only its sum, for scripts, so report a duplicate separately.
   if (outcome.duplicate() && outcome.sum && !global.json) {
     Remark("# duplicate: this is the sum of the first increment with this idempotency key");
   }

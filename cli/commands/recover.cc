@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// belfry cluster recover: says what would be lost, asks, and has the nodes do it
-// (broker/replicas/group_recovery.h).
+// belfry cluster recover: explains what would be lost, asks for confirmation, and has the nodes
+// recover their shards (broker/replicas/group_recovery.h).
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -21,8 +21,8 @@
 namespace belfry::cli {
 namespace {
 
-// The nodes wait until they know who is lost; and large copies take their time.
-constexpr Duration kLookPatience = std::chrono::seconds(30);
+// The nodes first wait until they know which peers are lost, and large replicas take long to copy.
+constexpr Duration kPreviewPatience = std::chrono::seconds(30);
 constexpr Duration kRecoverPatience = std::chrono::minutes(10);
 
 std::string GroupsText(const v1::RecoverTopicsResponse& lost) {
@@ -46,7 +46,7 @@ int Answer(const GlobalOptions& global, const v1::RecoverTopicsResponse& recover
   return PrintBlock(global.json ? json : text) ? 0 : Fail(kCannotWrite);
 }
 
-// What is missing, and what that means. Returns the names of the nodes.
+// Prints which nodes are missing and what that means. Returns their names.
 std::string Explain(const v1::RecoverTopicsResponse& lost) {
   std::vector<std::string> nodes;
   for (const std::string& node_id : lost.missing()) nodes.push_back(TerminalText(node_id));
@@ -81,7 +81,7 @@ int RunClusterRecover(const GlobalOptions& global, const ClusterRecoverCommand& 
   const auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
   v1::RecoverTopicsRequest request;
-  const auto lost = (*admin)->RecoverTopics(request, std::max(global.timeout, kLookPatience));
+  const auto lost = (*admin)->RecoverTopics(request, std::max(global.timeout, kPreviewPatience));
   if (!lost.ok()) return Fail(AdminProblem(lost.status()));
   if (lost->groups() == 0) {
     if (lost->groups_without_copy() == 0) return Answer(global, *lost);

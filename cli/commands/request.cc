@@ -55,10 +55,10 @@ int RunRequest(const GlobalOptions& global, const RequestCommand& command) {
   Printer printer;
   for (const Message& reply : replies.messages) {
     MessageFields fields = FieldsOf(reply);
-    // Instead of the mailbox and the id.
+    // Show the request's topic instead of the reply's mailbox and request id.
     fields.topic = command.topic;
     fields.key = {};
-    // Scripts get the bytes as they are.
+    // Scripts get the raw bytes.
     const std::string text =
         isatty(STDOUT_FILENO) == 1 ? TerminalText(fields.payload) : std::string(fields.payload);
     if (!printer.Line(global.json ? MessageJson(fields) : text)) return Fail(kCannotWrite);

@@ -13,8 +13,8 @@
 namespace belfry::cli {
 namespace {
 
-// 1 would say that the question failed, and 2 that it was wrong.
-constexpr int kMayNot = 3;
+// The exit status for a denied permission. 1 means that the query failed, and 2 is a usage error.
+constexpr int kExitDenied = 3;
 
 }  // namespace
 
@@ -46,7 +46,7 @@ int RunCan(const GlobalOptions& global, const CanCommand& command) {
                               : CanText(user, command, *answer, style))) {
     return Fail(kCannotWrite);
   }
-  return answer->allowed() ? 0 : kMayNot;
+  return answer->allowed() ? 0 : kExitDenied;
 }
 
 }  // namespace belfry::cli

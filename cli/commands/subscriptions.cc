@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Also belfry subscriptions and belfry why.
+// Implements SomeSubscriptions, belfry subscriptions and belfry why.
 #include "cli/commands/subscriptions.h"
 
 #include <fmt/format.h>

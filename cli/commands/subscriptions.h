@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The subscriptions that topic show and session show list.
+// The list of subscriptions in belfry topic show and belfry session show.
 //
 // Threads: Confined to the main thread.
 #pragma once
@@ -14,13 +14,13 @@
 namespace belfry::cli {
 
 struct SomeSubscriptions {
-  // Empty `topic` or `client`: any.
+  // An empty `topic` or `client` matches all.
   SomeSubscriptions(Admin& admin, const std::string& topic, const std::string& client,
                     uint64_t limit, Duration patience);
 
-  // The object `line`, with them as `name` and `name`_complete.
+  // Returns the JSON object `line` with two more fields: the list as `name`, and `name`_complete.
   std::string AddedTo(const std::string& line, const std::string& name) const;
-  // What the list lacks. `rest`: the command that lists all.
+  // Prints a remark if the list is incomplete. `rest` is the command that lists all subscriptions.
   void TellRest(const std::string& rest) const;
 
   std::vector<v1::SubscriptionStatus> list;

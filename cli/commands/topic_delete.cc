@@ -23,15 +23,15 @@
 namespace belfry::cli {
 namespace {
 
-// A listing leaves out the topics that the user may not inspect. That is an error if the user may
-// delete them.
+// Returns true if the user may inspect all matching topics. A listing leaves out the others, which
+// is an error if the user may delete them.
 StatusOr<bool> SeesAll(Admin& admin, const TopicDeleteCommand& command, Duration patience) {
   const std::string filter = (command.glob ? std::string(kGlobMark) : "") + command.topic;
   const auto may = [&](const char* right) {
     return admin.CheckRight({.user = "", .right = right, .topic = filter}, patience);
   };
   const auto inspects = may("operate");
-  // A broker without the call has no users.
+  // A broker that lacks this call has no users.
   if (inspects.status().code() == StatusCode::kUnimplemented) return true;
   if (!inspects.ok()) return inspects.status();
   if (inspects->allowed()) return true;
@@ -52,7 +52,7 @@ void AddContents(const v1::TopicStatus& topic, v1::TopicLog& contents) {
   AddLog(topic.unserved().log(), contents);
 }
 
-// Those that have a log, served or not.
+// Returns the matching topics that have a log, served or not.
 StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const TopicDeleteCommand& command,
                                                 Duration patience, v1::TopicLog& contents) {
   const StatusOr<bool> sees_all = SeesAll(admin, command, patience);
@@ -82,7 +82,7 @@ StatusOr<std::vector<std::string>> StoredTopics(Admin& admin, const TopicDeleteC
       "some shards did not list their topics, so nothing was deleted; check belfry status");
 }
 
-// "this deletes topic a with 3 messages, 17 B".
+// Returns a text such as "this deletes topic a with 3 messages, 17 B".
 std::string LossOfTopic(Admin& admin, const std::string& name, Duration patience) {
   const auto topic = admin.GetTopic(name, /*cluster=*/true, patience);
   std::string what = "this deletes topic " + TerminalText(name);
@@ -153,7 +153,7 @@ int RunTopicDelete(const GlobalOptions& global, const TopicDeleteCommand& comman
   v1::TopicLog total;
   for (const std::string& topic : *topics) {
     const auto deleted = (*admin)->DeleteTopic(topic, global.timeout);
-    // It may have gone since it was listed.
+    // The topic may have been deleted since it was listed.
     if (is_filter && deleted.status().code() == StatusCode::kNotFound) continue;
     if (!deleted.ok()) return Fail(AdminProblem(deleted.status()));
     if (!PrintBlock(DeletedLine(topic, *deleted, global.json))) return Fail(kCannotWrite);

@@ -10,11 +10,11 @@
 namespace belfry::cli {
 namespace {
 
-// Reading pauses while more than this waits for the caller.
+// Reading pauses while more than this many bytes wait for the caller.
 constexpr size_t kWaitingBytesMax = 1 << 20;
 
 rpc::ClientOptions WithPatience(rpc::ClientOptions options) {
-  // Each call has a deadline of its own, so these only find a server that is gone for good.
+  // Each call has its own deadline, so these timeouts only detect a server that is gone for good.
   options.connect_timeout = std::chrono::minutes(1);
   options.ping_interval = std::chrono::seconds(20);
   return options;
@@ -51,7 +51,7 @@ Channel::Channel(reactor::Reactor& reactor, rpc::ClientOptions options)
 
 Channel::~Channel() {
   reactor_.Call([this] { connection_.reset(); });
-  // The connection goes in the next turn.
+  // Wait for the reactor's next turn, which finishes destroying the connection.
   reactor_.Call([] {});
 }
 
@@ -102,7 +102,7 @@ std::optional<std::string> Channel::Next(Responses& responses, Instant deadline,
   responses.messages.pop_front();
   const bool was_paused = responses.bytes > kWaitingBytesMax;
   responses.bytes -= message.size();
-  // Call waits for the reactor before the responses go.
+  // The reference stays valid, because Call waits for the reactor before it frees `responses`.
   if (was_paused && responses.bytes <= kWaitingBytesMax) {
     reactor_.Post([&responses] {
       if (responses.call != nullptr) responses.call->ResumeReading();
@@ -139,7 +139,7 @@ Status Channel::Call(std::string_view path, const rpc::CallOptions& options,
     if (responses->call != nullptr) responses->call->Finish(Cancelled("the caller has left"));
   });
   const MutexLock lock(mutex_);
-  // A connection that breaks ends its calls with UNAVAILABLE too, but is closed by now.
+  // A broken connection also ends its calls with UNAVAILABLE, but then the link is already closed.
   return responses->end == end && link_ == Link::kOpen ? AsAnswer(end) : end;
 }
 

@@ -3,9 +3,9 @@
 // Blocking gRPC calls to one server, over net/rpc. The connection lives on a reactor's thread, so
 // that it answers the server's pings while the caller is busy.
 //
-// Lifecycle: connects when first asked, and again after a failure. The reactor outlives it.
-// Threads: Confined to the caller, but for Cancel. Fails: UNAVAILABLE if there is no connection;
-// otherwise with the status of the call, marked by AsAnswer if the server has sent it.
+// Lifecycle: connects on first use, and again after a failure. The reactor outlives the channel.
+// Threads: Confined to the caller, except for Cancel. Errors: UNAVAILABLE if there is no
+// connection; otherwise the status of the call, marked by AsAnswer if the server sent it.
 #pragma once
 
 #include <deque>
@@ -26,13 +26,15 @@ class Channel final : private rpc::ClientConnection::Owner {
   ~Channel();
 
   const std::string& address() const { return options_.address; }
-  // DEADLINE_EXCEEDED: the server has neither answered nor refused.
+  // Returns DEADLINE_EXCEEDED if the server has neither accepted nor refused the connection in
+  // time.
   Status Connect(Duration patience);
-  // `take` gets each response, and ends the call by returning false. `patience` is for each of
-  // them: a long list takes as long as whoever reads it. While `take` is slow, the server waits.
+  // Passes each response to `take`, which ends the call by returning false. `patience` applies to
+  // each response, so a long list may take as long as its reader needs. A slow `take` applies
+  // backpressure to the server.
   Status Call(std::string_view path, const rpc::CallOptions& options, const std::string& request,
               Duration patience, const std::function<bool(std::string_view)>& take);
-  // What is being asked ends at once, and so does all that is asked later. Thread-safe.
+  // Makes the current call and all later calls fail immediately. Thread-safe.
   void Cancel();
 
  private:
@@ -43,7 +45,7 @@ class Channel final : private rpc::ClientConnection::Owner {
     std::deque<std::string> messages;
     size_t bytes = 0;
     std::optional<Status> end;
-    // Of the reactor. Null: it is over.
+    // Confined to the reactor. Null once the call has ended.
     rpc::Call* call = nullptr;
   };
 
@@ -51,15 +53,15 @@ class Channel final : private rpc::ClientConnection::Owner {
   void OnDraining() override { SetLink(Link::kClosed, Unavailable("the server is shutting down")); }
   void OnClosed(const Status& how) override { SetLink(Link::kClosed, Unavailable(MessageOf(how))); }
   void SetLink(Link link, const Status& why);
-  // None: the call has ended, as `end` says.
+  // Returns the next response, or nullopt if the call has ended, with its status in `end`.
   std::optional<std::string> Next(Responses& responses, Instant deadline, Status& end);
 
   reactor::Reactor& reactor_;
   const rpc::ClientOptions options_;
-  // Of the reactor.
+  // Confined to the reactor.
   std::unique_ptr<rpc::ClientConnection> connection_;
 
-  // Also guards Responses.
+  // The mutex also guards Responses.
   Mutex mutex_;
   Condition changed_;
   Link link_ BELFRY_GUARDED_BY(mutex_) = Link::kClosed;

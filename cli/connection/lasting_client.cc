@@ -36,7 +36,7 @@ int LastingClient::UntilInterrupted(std::string_view topic, const std::function<
 }
 
 int LastingClient::Finish() {
-  // Another Ctrl-C ends the process.
+  // Let a second Ctrl-C end the process.
   interrupt_.LetSignalsEnd();
   client_->Drain(Millis(global_.timeout));
   return output_failed_ ? Fail(kCannotWrite) : 0;

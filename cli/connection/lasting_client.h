@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The client of a command that begins one thing, and then runs until Ctrl-C: members --watch, join
-// and reply. The end of the command drains the client, so members leave at once.
+// The client for commands that run until Ctrl-C: members --watch, join and reply. The client is
+// drained when the command ends, so its members leave immediately.
 //
-// Lifecycle: make it before any other thread starts (interrupt.h). Threads: Print is Thread-safe;
+// Lifecycle: create it before any other thread starts (interrupt.h). Threads: Print is Thread-safe;
 // the rest is Confined to the main thread.
 #pragma once
 
@@ -25,17 +25,17 @@ class LastingClient {
   explicit LastingClient(const GlobalOptions& global)
       : global_(global), client_(PatientClient(global, last_reason_)) {}
 
-  // False: there is no client, and the reason has been printed.
+  // Returns false if the client could not be created. The reason has then been printed.
   bool ok() const { return client_ != nullptr; }
   Client& client() { return *client_; }
   void Print(std::string_view line);
 
-  // Calls `on_begun` when `has_begun`, which has to be within --timeout. Ends early if `refusal`
-  // returns an error. Returns the exit code.
+  // Runs until Ctrl-C, and returns the exit code. Calls `on_begun` once `has_begun` returns true,
+  // which must happen within --timeout. Ends early if `refusal` returns an error.
   int UntilInterrupted(std::string_view topic, const std::function<bool()>& has_begun,
                        const std::function<Error()>& refusal,
                        const std::function<void()>& on_begun);
-  // For a loop of the command's own. False: it is to end, by Finish.
+  // Sleeps in a command's own loop. Returns false if the command must end by calling Finish.
   bool Pause(Duration time);
   int Finish();
 
@@ -48,7 +48,7 @@ class LastingClient {
   const std::unique_ptr<Client> client_;
 };
 
-// Why the broker refuses something with this topic, or cannot be reached.
+// Explains why the broker refused a request for `topic`, or cannot be reached.
 std::string RefusalProblem(const GlobalOptions& global, std::string_view topic, const Error& error);
 
 }  // namespace belfry::cli

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Declares the options of one command to CLI11: each with its name, the kind of its value as --help
-// shows it, the field that gets the value, and its help.
+// Declares the options of one command to CLI11. Each option has a name, a value type for --help,
+// the field that receives the value, and a help text.
 //
 // Lifecycle: needed only while declaring; the App keeps the rest. `parsed` must outlive the App.
 // Threads: Confined to its owner.
@@ -31,10 +31,11 @@ inline CLI::App* AddCommand(CLI::App& above, const char* name, const char* descr
   return command;
 }
 
-// More than anybody waits for; above it stands what a negative number would be taken for.
+// The maximum for counts. It exceeds any practical count, but not a negative number parsed as
+// unsigned.
 inline constexpr uint64_t kCountMax = 1'000'000'000'000;
 
-// Allowed, and probably not what is meant.
+// Adds a remark if `filter` looks like an MQTT wildcard, which is valid but probably a mistake.
 inline void DoubtWildcard(Parsed& parsed, const std::string& filter) {
   if (!parsed.invocation.remark.empty() || !HasMqttWildcard(filter)) return;
   parsed.invocation.remark =
@@ -50,15 +51,15 @@ inline CLI::App* AddGroup(CLI::App& app, const char* name, const char* descripti
 
 class CommandOptions {
  public:
-  // Those of `belfry` itself.
+  // Declares the options of `belfry` itself.
   CommandOptions(CLI::App& belfry, Parsed& parsed) : command_(&belfry), parsed_(parsed) {}
-  // Those of a new command below `above`; `help` stands below the options.
+  // Declares a new subcommand of `above`. `help` is printed below its options.
   CommandOptions(CLI::App& above, Parsed& parsed, const char* name, const char* description,
                  const char* help)
       : command_(AddCommand(above, name, description, help)), parsed_(parsed) {}
 
-  // The struct for the fields. It becomes parsed.invocation.command if this command is given;
-  // `check` is for rules about several options.
+  // Returns the struct that receives the options' values. It becomes parsed.invocation.command if
+  // this command is given. `check` validates combinations of options.
   template <class Values>
   Values& Fill(const std::function<Status(Values&)>& check = nullptr) const {
     const auto values = std::make_shared<Values>();
@@ -69,8 +70,8 @@ class CommandOptions {
     return *values;
   }
 
-  // `parse` turns the text into the value. Its error is kept until all is parsed, because --help
-  // and unknown options come first.
+  // `parse` converts the text to the value. Its error is reported only after the whole line is
+  // parsed, because --help and unknown options take precedence.
   template <class Text = std::string, class Value, class Parse>
   CLI::Option* Add(const char* name, const char* type, Value& value, const Parse& parse,
                    const char* description) const {
@@ -82,7 +83,7 @@ class CommandOptions {
     return command_->add_option_function<Text>(name, read, description)->type_name(type);
   }
 
-  // One of several names.
+  // Adds an option whose value is one of several names.
   template <class Choice, class Value>
   CLI::Option* AddChoice(const char* name, const char* type, Value& value,
                          const std::vector<std::pair<std::string, Choice>>& choices,
@@ -113,12 +114,12 @@ class CommandOptions {
   CLI::Option* AddFlag(const char* name, bool& value, const char* description) const {
     return command_->add_flag(name, value, description);
   }
-  // Without a field: it only changes how another option is parsed, which asks IsOn.
+  // Adds a flag without a field. The parser of another option reads it with IsOn.
   CLI::Option* AddFlag(const char* name, const char* description) const {
     return command_->add_flag(name)->description(description);
   }
 
-  // TOPIC, and --literal for one that looks like a filter; `parse` gets both.
+  // Adds TOPIC, and --literal for a topic that looks like a filter. `parse` receives both.
   template <class Parse>
   CLI::Option* AddTopic(std::string& topic, const char* description, const Parse& parse,
                         bool required = true) const {

@@ -52,7 +52,7 @@ void UseUrl(const BrokerUrl& url, GlobalOptions& global) {
   if (global.has_password) global.password = *url.password;
 }
 
-// Without those that variables have set.
+// Returns the context options given on the command line, without those from environment variables.
 Context GivenOptions(const CLI::App& app, const Parsed& parsed) {
   Context given;
   for (const std::string_view name : kContextOptions) {
@@ -66,7 +66,7 @@ Context GivenOptions(const CLI::App& app, const Parsed& parsed) {
   return given;
 }
 
-// `replaces_variables`: otherwise it only fills in what they leave open.
+// If `replaces_variables` is false, the context only supplies what the environment leaves unset.
 Status UseContext(const std::string& name, bool replaces_variables, Invocation& invocation) {
   StatusOr<Context> context = ReadContext(name);
   if (!context.ok()) return context.status();
@@ -80,7 +80,6 @@ Status UseContext(const std::string& name, bool replaces_variables, Invocation& 
   for (const auto& [option, field] : fields) {
     if (replaces_variables && !invocation.given.contains(option)) field->clear();
   }
-  // Another login takes the place of the context's as a whole.
   const auto given = invocation.given.find("server");
   const std::string server = given != invocation.given.end() ? given->second : (*context)["server"];
   if (server.empty()) {
@@ -89,6 +88,7 @@ Status UseContext(const std::string& name, bool replaces_variables, Invocation& 
         name));
   }
   const StatusOr<BrokerUrl> url = ParseBrokerUrl(server);
+  // Credentials from another source replace all of the context's credentials.
   const bool url_logs_in = given != invocation.given.end() && url.ok() && !url->user.empty() &&
                            (url->password || url->user != (*context)["user"]);
   if (url_logs_in || !global.token_file.empty() ||
@@ -98,7 +98,7 @@ Status UseContext(const std::string& name, bool replaces_variables, Invocation& 
   for (const auto& [option, field] : fields) {
     if (field->empty()) *field = (*context)[option];
   }
-  // The context's login goes to another --server only with the context's TLS.
+  // The context's credentials are sent to another --server only with the context's TLS.
   const StatusOr<BrokerUrl> own = ParseBrokerUrl((*context)["server"]);
   if (own.ok() && own->tls && global.tls_ca.empty()) global.tls_ca = SystemAuthoritiesFile();
   if (!url.ok())
@@ -110,7 +110,7 @@ Status UseContext(const std::string& name, bool replaces_variables, Invocation& 
 Status UseServer(const std::optional<BrokerUrl>& given, const std::string& context,
                  Parsed& parsed) {
   const Command& command = parsed.invocation.command;
-  // These work whatever is wrong with a context.
+  // These commands must work even if a context is broken.
   const bool takes_context = !std::holds_alternative<ContextCommand>(command) &&
                              !std::holds_alternative<CompletionCommand>(command);
   if (takes_context && !context.empty()) return UseContext(context, true, parsed.invocation);
@@ -157,7 +157,7 @@ void AddGlobalOptions(CLI::App& app, Parsed& parsed) {
       ->envname("BELFRY_CONTEXT");
   const auto add_file = [&app](const char* name, std::string& file, const char* variable,
                                const char* description) {
-    // An empty name must not switch TLS or the login off.
+    // An empty file name must not disable TLS or authentication.
     const auto check = [](const std::string& text) {
       return text.empty() ? "the file name is empty" : "";
     };

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Declares the options of every command, which say where the broker is and who asks, and the
-// commands that keep them under a name. Each option comes from the first of these that has it:
+// Declares the global options, which give the broker's address and the credentials, and the
+// commands that save them as named contexts. Each option comes from the first source that sets it:
 //
-//     the command line; the context of --context; the variables; the current context
+//     the command line; the context of --context; the environment; the current context
 //
-// A context stands for one broker: that of --context replaces all variables, and the current one
-// does not apply if a server is given in another way.
+// A context describes one broker. So --context overrides all environment variables, and the current
+// context does not apply if a server is given in another way.
 //
 // Threads: Confined to its caller.
 #pragma once

@@ -24,7 +24,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Empty: the user has no home.
+// Returns an empty path if neither XDG_CONFIG_HOME nor HOME is set.
 fs::path ContextsHome() {
   const char* const config = std::getenv("XDG_CONFIG_HOME");
   if (config != nullptr && *config != '\0') return fs::path(config) / "belfry";
@@ -41,7 +41,7 @@ StatusOr<std::string> ReadContextFile(const fs::path& path) {
   return bytes.ok() ? DecodeSavedText(*bytes) : bytes;
 }
 
-// A reader finds the old file or the new one.
+// Replaces the file atomically: a reader sees either the old content or the new.
 Status ReplaceContextFile(const fs::path& path, const std::string& text) {
   if (ContextsHome().empty()) return FailedPrecondition("contexts need HOME or XDG_CONFIG_HOME");
   std::error_code ignored;
@@ -133,7 +133,7 @@ Status WriteContext(const std::string& name, const Context& context) {
 
 Status DeleteContext(const std::string& name) {
   if (std::ranges::count(ListContexts(), name) == 0) return NoContext(name);
-  // First, so that no command finds a current context that is gone.
+  // Unset the current context first, so that it never names a deleted context.
   if (CurrentContext() == name) {
     if (Status unset = SetCurrentContext(""); !unset.ok()) return unset;
   }
@@ -147,13 +147,13 @@ Status DeleteContext(const std::string& name) {
 StatusOr<std::string> ReadCurrentContext() {
   std::error_code error;
   const fs::path path = CurrentContextPath();
-  // Under sudo, HOME may be that of another user.
+  // Under sudo, HOME may belong to another user and be unreadable.
   const bool is_hidden = !fs::exists(ContextsHome(), error);
   if (is_hidden || fs::symlink_status(path, error).type() == fs::file_type::not_found) {
     return std::string();
   }
   const StatusOr<std::string> text = ReadContextFile(path);
-  // `belfry context use --none` writes a line end, so an empty file has lost its content.
+  // `belfry context use --none` writes a newline, so an empty file has lost its content.
   if (text.ok() && !text->empty()) return std::string(Trimmed(*text));
   return FailedPrecondition(fmt::format(
       "cannot read the current context from {}: {}; pass --context or --server, or run "

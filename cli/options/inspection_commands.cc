@@ -20,7 +20,8 @@ constexpr char kLocal[] = "show only this node, not the whole cluster";
 constexpr char kAsGlob[] = "treat TOPIC as a Redis pattern with *, ? and [a-c]";
 constexpr char kWhichClient[] = "client name, user or session id, as shown by belfry sessions";
 
-// Allowed, and probably meant as a wildcard of MQTT or RabbitMQ, or as a Redis pattern.
+// Adds a remark if `text` is valid, but probably meant as an MQTT or RabbitMQ wildcard or as a
+// Redis pattern.
 void DoubtPattern(Parsed& parsed, const std::string& text, bool is_wildcard) {
   DoubtWildcard(parsed, text);
   const bool has_mark = text.starts_with(kGlobMark);

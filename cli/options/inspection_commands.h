@@ -9,11 +9,11 @@
 
 namespace belfry::cli {
 
-// topics, topic and rules.
+// Adds the commands topics, topic and rules.
 void AddTopics(CLI::App& app, Parsed& parsed);
-// sessions and session.
+// Adds the commands sessions and session.
 void AddSessions(CLI::App& app, Parsed& parsed);
-// subscriptions, why and disk.
+// Adds the commands subscriptions, publishers, why and disk.
 void AddDiagnoses(CLI::App& app, Parsed& parsed);
 
 }  // namespace belfry::cli

@@ -20,18 +20,18 @@
 namespace belfry::cli {
 namespace {
 
-// 27 years; far from the 292 at which nanoseconds in 64 bits end.
+// 27 years, well below the 292 years at which 64-bit nanoseconds overflow.
 constexpr Duration kLongest = std::chrono::hours(24 * 10'000);
 
-// A nanosecond between two messages.
+// One message per nanosecond.
 constexpr uint64_t kHighestRate = 1'000'000'000;
 
-// More often would load the broker for nobody's eyes.
+// Faster refreshes would load the broker, and nobody could read them.
 constexpr Duration kIntervalMin = std::chrono::milliseconds(100);
-// A dot and 16 digits.
+// The length of a benchmark run's suffix: a dot and 16 digits.
 constexpr size_t kReplayBenchNameBytes = 17;
 
-// A whole number, and nothing else.
+// Returns nullopt unless all of `text` is an unsigned integer.
 std::optional<uint64_t> NumberIn(std::string_view text) {
   uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -186,7 +186,7 @@ StatusOr<uint64_t> ParseEnd(std::string_view text) {
 StatusOr<Duration> ParseRetainAge(std::string_view text) {
   if (IsNoLimit(text)) return Duration(0);
   auto age = ParseDuration(text);
-  // The wire speaks of milliseconds.
+  // The protocol carries the age in milliseconds.
   if (age.ok() && *age % std::chrono::milliseconds(1) != Duration(0)) {
     return InvalidArgument(
         "--retain-age is finer than a millisecond; use a whole number of milliseconds");

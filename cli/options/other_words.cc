@@ -12,7 +12,7 @@ namespace {
 
 using Row = std::pair<std::string_view, std::string_view>;
 
-// Single words, and pairs that say something else than kThings and kActions make of them.
+// Aliases of one word, and pairs of words that kResources and kActions do not translate correctly.
 constexpr Row kCommands[] = {
     {"publish", "pub"},
     {"produce", "pub"},
@@ -108,9 +108,9 @@ constexpr Row kCommands[] = {
     {"version", "--version"},
 };
 
-// The rest of our commands is a thing and an action: "topic delete". Others have other names for
-// both, or the action in front: "stream rm", "delete topics".
-constexpr Row kThings[] = {
+// The remaining commands are a resource and an action: "topic delete". Other tools have other names
+// for both, or put the action first: "stream rm", "delete topics".
+constexpr Row kResources[] = {
     {"topic", "topic"},        {"topics", "topic"},        {"stream", "topic"},
     {"streams", "topic"},      {"channel", "topic"},       {"channels", "topic"},
     {"queue", "topic"},        {"queues", "topic"},        {"session", "session"},
@@ -130,7 +130,7 @@ constexpr Row kActions[] = {
     {"close", "kick"},      {"disconnect", "kick"},  {"drain", "drain"},  {"cordon", "drain"},
     {"undrain", "undrain"}, {"uncordon", "undrain"},
 };
-constexpr Row kOurs[] = {
+constexpr Row kResourceCommands[] = {
     {"topic list", "topics"},
     {"topic show", "topic show"},
     {"topic set", "topic set"},
@@ -269,18 +269,18 @@ std::string_view Find(std::span<const Row> rows, std::string_view theirs) {
   return found == rows.end() ? std::string_view() : found->second;
 }
 
-// "topic rm" and "delete topic" are "topic delete"; empty: they are no command. `alone`: nothing is
-// named behind them, as in "get nodes".
-std::string_view ThingAndAction(std::string_view first, std::string_view second, bool alone) {
-  std::string_view thing = Find(kThings, first);
+// Translates "topic rm" and "delete topic" to "topic delete". Returns an empty string if the words
+// are not a command. `alone` is true if no argument follows them, as in "get nodes".
+std::string_view CommandForPair(std::string_view first, std::string_view second, bool alone) {
+  std::string_view resource = Find(kResources, first);
   std::string_view action = Find(kActions, second);
-  if (thing.empty() || action.empty()) {
-    thing = Find(kThings, second);
+  if (resource.empty() || action.empty()) {
+    resource = Find(kResources, second);
     action = Find(kActions, first);
     if (alone && action == "show") action = "list";
   }
-  if (thing.empty() || action.empty()) return "";
-  return Find(kOurs, std::string(thing).append(" ").append(action));
+  if (resource.empty() || action.empty()) return "";
+  return Find(kResourceCommands, std::string(resource).append(" ").append(action));
 }
 
 std::string Lower(std::string text) {
@@ -288,7 +288,7 @@ std::string Lower(std::string text) {
   return text;
 }
 
-// As the shell would.
+// Splits `text` into words, honouring quotes as a shell would.
 std::vector<std::string> Split(const std::string& text) {
   std::istringstream in(text);
   std::vector<std::string> words;
@@ -299,9 +299,9 @@ std::vector<std::string> Split(const std::string& text) {
   return words;
 }
 
-// Where the words of the command stand, at most three: neither options nor their values.
-std::vector<size_t> PlacesOfCommand(const std::vector<std::string>& words,
-                                    const std::function<bool(const std::string&)>& takes_value) {
+// Returns the indexes of the first three words that are neither options nor option values.
+std::vector<size_t> CommandWordIndexes(const std::vector<std::string>& words,
+                                       const std::function<bool(const std::string&)>& takes_value) {
   std::vector<size_t> places;
   for (size_t i = 0; i < words.size() && places.size() < 3 && words[i] != "--"; ++i) {
     if (!words[i].starts_with('-')) {
@@ -318,11 +318,12 @@ void Replace(std::vector<std::string>& words, size_t place, const std::vector<st
   words.insert(at, ours.begin(), ours.end());
 }
 
-// A command that came as one word: belfry "topic delete" orders.eu, rabbitmqctl's list_queues.
-void TakeApart(std::vector<std::string>& words, const std::vector<size_t>& places) {
+// Splits a command that came as one word: belfry "topic delete" orders.eu, or rabbitmqctl's
+// list_queues.
+void SplitCommandWord(std::vector<std::string>& words, const std::vector<size_t>& places) {
   const std::string first = words[places[0]];
   if (places.size() > 1 && first != "topics" && first != "members" &&
-      !Find(kThings, first).empty() && words[places[1]].find(' ') != std::string::npos) {
+      !Find(kResources, first).empty() && words[places[1]].find(' ') != std::string::npos) {
     Replace(words, places[1], Split(words[places[1]]));
   }
   std::string spaced = first;
@@ -333,18 +334,19 @@ void TakeApart(std::vector<std::string>& words, const std::vector<size_t>& place
   }
 }
 
-// kafka-topics --describe --topic orders.eu: the action is an option, and so is the topic.
+// Translates the form of kafka-topics --describe --topic orders.eu, where the action and the topic
+// are options.
 void TakeActionOption(std::vector<std::string>& words, size_t place) {
-  const std::string_view thing = Find(kThings, words[place]);
-  if (thing.empty() || place + 1 == words.size() || !words[place + 1].starts_with("--")) return;
+  const std::string_view resource = Find(kResources, words[place]);
+  if (resource.empty() || place + 1 == words.size() || !words[place + 1].starts_with("--")) return;
   const std::string action = words[place + 1].substr(2);
   if (Find(kActions, action).empty()) return;
-  words[place] = thing;
+  words[place] = resource;
   words[place + 1] = action;
   std::erase(words, "--topic");
 }
 
-// redis-cli's -h HOST -p PORT in front of the command. -h alone is --help, unless a host follows.
+// Translates redis-cli's -h HOST -p PORT before the command. -h means --help unless a host follows.
 void TakeServer(std::vector<std::string>& words,
                 const std::function<bool(const std::string&)>& takes_value) {
   std::string host;
@@ -368,12 +370,15 @@ void TakeServer(std::vector<std::string>& words,
   words = std::move(others);
 }
 
-// The command in `words` and its places.
-std::string_view OursFor(const std::vector<std::string>& words, std::vector<size_t>& places) {
+// Returns the Belfry command for the alias in `words`, or an empty string. Shrinks `places` to the
+// words of the alias.
+std::string_view TranslateAlias(const std::vector<std::string>& words,
+                                std::vector<size_t>& places) {
   const std::string first = Lower(words[places[0]]);
-  // "get" is ours, too: of a topic that has the name of a thing.
+  // "get" is also a Belfry command. With --literal it reads a topic that is named like a resource.
   const bool literal = std::find(words.begin(), words.end(), "--literal") != words.end();
-  // So is "members": of a topic. Alone, and in "members list", it means the nodes.
+  // "members" is also a Belfry command, for a topic. Alone, and in "members list", it means the
+  // nodes.
   const bool asks_help = std::find(words.begin(), words.end(), "--help") != words.end() ||
                          std::find(words.begin(), words.end(), "--watch") != words.end();
   if (first == "members" && (literal || asks_help)) return "";
@@ -387,10 +392,10 @@ std::string_view OursFor(const std::vector<std::string>& words, std::vector<size
     if (!pair.empty()) return pair;
     // "topics list" may mean the topic "list".
     if (first != "topics" || !alone) {
-      const std::string_view ours = ThingAndAction(first, second, alone);
+      const std::string_view ours = CommandForPair(first, second, alone);
       if (!ours.empty()) return ours;
     }
-    // "list users" is no list of topics.
+    // "list users" must not become a list of topics.
     if (first == "members" || !InsteadOf(first + " " + second).empty()) return "";
   }
   places.resize(1);
@@ -402,22 +407,22 @@ std::string_view OursFor(const std::vector<std::string>& words, std::vector<size
 std::vector<std::string> InOurWords(std::vector<std::string> words,
                                     const std::function<bool(const std::string&)>& takes_value) {
   TakeServer(words, takes_value);
-  std::vector<size_t> places = PlacesOfCommand(words, takes_value);
+  std::vector<size_t> places = CommandWordIndexes(words, takes_value);
   if (!places.empty()) {
-    TakeApart(words, places);
-    places = PlacesOfCommand(words, takes_value);
+    SplitCommandWord(words, places);
+    places = CommandWordIndexes(words, takes_value);
   }
   if (!places.empty()) {
     TakeActionOption(words, places[0]);
-    places = PlacesOfCommand(words, takes_value);
+    places = CommandWordIndexes(words, takes_value);
   }
   if (!places.empty() && words[places[0]] == "help") {
     Replace(words, places[0], {});
     words.emplace_back("--help");
-    places = PlacesOfCommand(words, takes_value);
+    places = CommandWordIndexes(words, takes_value);
   }
   if (places.empty()) return words;
-  const std::string_view ours = OursFor(words, places);
+  const std::string_view ours = TranslateAlias(words, places);
   if (ours.empty()) {
     words[places[0]] = Lower(words[places[0]]);
     return words;
@@ -437,7 +442,7 @@ std::vector<std::string> OtherWordsIn(std::string_view group) {
     }
   }
   for (const auto& [action, ours] : kActions) {
-    if (!ThingAndAction(group, action, false).empty()) words.emplace_back(action);
+    if (!CommandForPair(group, action, false).empty()) words.emplace_back(action);
   }
   return words;
 }
@@ -446,7 +451,7 @@ std::string OurCommand(std::string_view command) {
   std::string_view ours = Find(kCommands, command);
   const size_t space = command.find(' ');
   if (ours.empty() && space != std::string_view::npos) {
-    ours = ThingAndAction(command.substr(0, space), command.substr(space + 1), false);
+    ours = CommandForPair(command.substr(0, space), command.substr(space + 1), false);
   }
   return std::string(ours.empty() ? command : ours);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What people type who know nats, redis-cli or the tools of Kafka: their words for our commands,
-// and what to do instead of those that we have not. They stand in no list of commands: --help and
-// the manual page name some in one line.
+// Aliases for users of nats, redis-cli and the Kafka tools: their words for Belfry's commands, and
+// advice for commands that Belfry lacks. Aliases appear in no list of commands; --help and the
+// manual page mention a few in one line.
 //
 // Threads: pure functions.
 #pragma once
@@ -14,19 +14,20 @@
 
 namespace belfry::cli {
 
-// The words behind "belfry" with our command in the place of theirs: "publish a b" becomes "pub a
-// b", "help pub" becomes "pub --help". `takes_value` knows the options that may stand before the
-// command, as "--server".
+// Replaces an alias in the arguments with the Belfry command: "publish a b" becomes "pub a b", and
+// "help pub" becomes "pub --help". `takes_value` identifies the options before the command that
+// take a value, such as "--server".
 std::vector<std::string> InOurWords(std::vector<std::string> words,
                                     const std::function<bool(const std::string&)>& takes_value);
 
-// Those in the place of a command of `group` (empty: of belfry itself), for the nearest to a typo.
+// Returns the aliases for the subcommands of `group`, or of belfry itself if `group` is empty. Used
+// to suggest a correction for a typo.
 std::vector<std::string> OtherWordsIn(std::string_view group);
-// "topic list" is "topics"; what is ours already stays.
+// Translates an alias such as "topic list" to "topics". Returns anything else unchanged.
 std::string OurCommand(std::string_view command);
 
-// What to do instead of a command ("monitor", "stream purge") or an option ("--since"). Empty: that
-// is not known either.
+// Returns what to do instead of a command ("monitor", "stream purge") or an option ("--since").
+// Returns an empty string if there is no advice.
 std::string_view InsteadOf(std::string_view command_or_option);
 
 }  // namespace belfry::cli

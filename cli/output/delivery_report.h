@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who subscribes to what, and whether a message would reach them, as text and as JSON.
+// Formats subscriptions, and whether a message would reach a client, as text and as JSON.
 //
 // Threads: pure functions.
 #pragma once
@@ -18,10 +18,10 @@ namespace belfry::cli {
 std::vector<Table::Column> SubscriptionColumns();
 void AddTo(Table& table, const v1::SubscriptionStatus& subscription);
 std::string SubscriptionJson(const v1::SubscriptionStatus& subscription);
-// The filter, and what is special about the subscription.
+// Returns the filter, followed by any special properties of the subscription.
 std::string FilterText(const v1::SubscriptionStatus& subscription);
 
-// Of the client that holds a member or a lease.
+// These describe the client that holds a member or a lease.
 std::string HolderText(const v1::SubscriptionStatus& holder);
 std::string HolderJson(const v1::SubscriptionStatus& holder);
 

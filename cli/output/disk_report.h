@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The nodes' disk use beside the sizes of their topics, as text and as JSON.
+// Formats the nodes' disk use and the sizes of their topics, as text and as JSON.
 //
 // Threads: pure functions.
 #pragma once
@@ -13,7 +13,7 @@
 
 namespace belfry::cli {
 
-// Of the persistent topics.
+// The total sizes of the persistent topics.
 struct TopicSizes {
   void Add(const v1::TopicStatus& topic);
 
@@ -30,7 +30,7 @@ struct TopicSizes {
   uint64_t largest_unserved_bytes = 0;
   // Messages, entries and unserved logs, with all their replicas.
   uint64_t total_bytes = 0;
-  // Some shards or nodes have not listed theirs.
+  // Set if some shards or nodes have not listed their topics.
   bool incomplete = false;
 };
 

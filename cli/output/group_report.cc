@@ -28,7 +28,7 @@ std::string IdText(const v1::PendingMessageId& id) {
   return id.epoch() == 0 ? "" : MessageId(Position{id.epoch(), id.offset()});
 }
 
-// A live message has no offset, and that of a retried dead letter is in the dead-letter topic.
+// A live message has no offset, and a retried dead letter's offset is in the dead-letter topic.
 bool HasOwnOffset(const v1::PendingMessage& message) {
   return message.id().epoch() != 0 && !message.is_dead_letter();
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Groups of workers, for people and as JSON.
+// Formats consumer groups, their pending messages and their dead letters, as text and as JSON.
 //
 // Threads: pure functions.
 #pragma once

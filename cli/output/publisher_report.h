@@ -19,9 +19,9 @@ void AddTo(Table& table, const v1::PublisherStatus& publisher);
 std::string PublisherJson(const v1::PublisherStatus& publisher);
 std::string PublishStatsJson(const v1::PublishStats& stats);
 
-// "PERMISSION_DENIED for orders.eu, 3.0 s ago".
+// Returns a text such as "PERMISSION_DENIED for orders.eu, 3.0 s ago".
 std::string RefusalText(const v1::PublishRefusal& refusal);
-// Several lines for belfry why, each with its line break.
+// Returns several lines for belfry why, each ending in a newline.
 std::string RefusedPublisherText(const v1::PublisherStatus& publisher, const Style& style);
 
 }  // namespace belfry::cli

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who somebody is to the broker, and what it may do, as people and as scripts read it.
+// Formats a client's identity and permissions, as text and as JSON.
 //
 // Threads: pure functions.
 #pragma once
@@ -16,7 +16,8 @@ namespace belfry::cli {
 std::string WhoAmIText(const v1::WhoAmIResponse& who, int64_t now_unix_ms, const Style& style);
 std::string WhoAmIJson(const v1::WhoAmIResponse& who);
 
-// "chat may publish rooms.1: rooms.> (user chat)". `user`: empty if the broker has no users.
+// Returns a line such as "chat may publish rooms.1: rooms.> (user chat)". `user` is empty if the
+// broker has no users.
 std::string CanText(const std::string& user, const CanCommand& asked,
                     const v1::CheckRightResponse& answer, const Style& style);
 std::string CanJson(const std::string& user, const CanCommand& asked,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Values of keys, and what became of a change, as belfry get and belfry put print them: for people
-// and as JSON. An id names the message that is the value; --if takes one.
+// Formats key-value entries and the results of writes for belfry get and belfry put, as text and as
+// JSON. An entry's id identifies the message that set it, and is what --if takes.
 //
 // Threads: pure functions.
 #pragma once
@@ -14,22 +14,23 @@
 
 namespace belfry::cli {
 
-// "KEY VALUE".
+// Returns "KEY VALUE".
 std::string ValueText(const MessageFields& value);
-// As MessageJson, with the id.
+// Like MessageJson, but always has an id field.
 std::string ValueJson(const MessageFields& value);
 
-// Of an addition the sum alone.
+// Describes the result of a write. For an increment, returns only the sum.
 std::string ChangeText(const AddOutcome& outcome);
-// As OutcomeJson, with the id and the sum.
+// Like OutcomeJson, with the id and the sum.
 std::string ChangeJson(const AddOutcome& outcome);
-// As OutcomeProblem.
+// Like OutcomeProblem, with specific advice for key-value errors.
 std::string ChangeProblem(const PutCommand& command, const PublishOutcome& outcome);
 
-// How many keys have a value.
+// Formats the number of entries.
 std::string CountLine(uint64_t count, bool json);
 
-// Empty unless the topic has no values because of its settings; then what to change.
+// Returns which settings to change if `error` says that the topic has no key-value store, and
+// otherwise an empty string.
 std::string NoValuesProblem(std::string_view topic, const Error& error);
 
 }  // namespace belfry::cli

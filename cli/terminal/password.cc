@@ -23,7 +23,7 @@ struct CloseFile {
   void operator()(std::FILE* file) const { std::fclose(file); }
 };
 
-// `name`: of the file, for people.
+// `name` is the file's name in error messages.
 StatusOr<std::string> FirstLine(std::FILE* file, std::string_view name) {
   TextLines lines(file, /*raw=*/false);
   std::string line;
@@ -39,32 +39,32 @@ void Show(int terminal, std::string_view text) {
   [[maybe_unused]] const ssize_t written = write(terminal, text.data(), text.size());
 }
 
-// A terminal that does not show what is typed, as long as this lives.
-class Unseen {
+// Turns off the terminal's echo for the lifetime of the object.
+class EchoGuard {
  public:
-  explicit Unseen(int terminal) : terminal_(terminal) {
+  explicit EchoGuard(int terminal) : terminal_(terminal) {
     tcgetattr(terminal, &before_);
-    termios unseen = before_;
-    unseen.c_lflag &= ~static_cast<tcflag_t>(ECHO);
-    tcsetattr(terminal, TCSAFLUSH, &unseen);
+    termios no_echo = before_;
+    no_echo.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+    tcsetattr(terminal, TCSAFLUSH, &no_echo);
   }
-  ~Unseen() {
+  ~EchoGuard() {
     tcsetattr(terminal_, TCSAFLUSH, &before_);
-    Show(terminal_, "\n");  // that of Enter was not shown either
+    Show(terminal_, "\n");  // Enter was not echoed either.
   }
-  Unseen(const Unseen&) = delete;
-  Unseen& operator=(const Unseen&) = delete;
+  EchoGuard(const EchoGuard&) = delete;
+  EchoGuard& operator=(const EchoGuard&) = delete;
 
  private:
   const int terminal_;
   termios before_ = {};
 };
 
-// False: a signal asks to end.
+// Returns false if a signal asks the program to end.
 bool ReadLine(int terminal, std::string& line) {
   Interrupt interrupt(/*terminal=*/true);
   interrupt.WatchInput(terminal);
-  const Unseen unseen(terminal);
+  const EchoGuard no_echo(terminal);
   bool more = true;
   while (more) {
     const Interrupt::Cause cause = interrupt.Wait(std::nullopt);

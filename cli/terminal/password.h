@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The password of --user: the first line of a file or of standard input, or what is typed, unseen,
-// on the terminal. It never stands on the command line, which others on the machine can read.
+// Reads the password for --user from the first line of a file or of standard input, or from the
+// terminal without echo. There is no --password option, because other users of the machine can
+// read the command line. A password in the broker URL is used as it is.
 //
-// Threads: Confined to the main thread, before others start: it waits for signals, too. Errors: the
-// text says what to do. Ctrl-C while it is typed ends the process.
+// Threads: Confined to the main thread, before others start, because it also waits for signals.
+// Errors: the text says what to do. Ctrl-C at the prompt ends the process.
 #pragma once
 
 #include <string>
@@ -14,7 +15,7 @@
 
 namespace belfry::cli {
 
-// Empty without a user.
+// Returns an empty string if no user is given.
 StatusOr<std::string> ReadPassword(const GlobalOptions& global);
 
 }  // namespace belfry::cli

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Asks on the terminal before something is lost for good.
+// Asks for confirmation on the terminal before data is lost for good.
 //
-// Threads: those that may use stdin.
+// Threads: any thread that may use stdin.
 #pragma once
 
 #include <string>
@@ -11,7 +11,8 @@
 
 namespace belfry::cli {
 
-// Somebody can read a question, and answer it. If not, the command ends with kCannotAsk.
+// Returns true if there is a terminal to confirm on. Without one, the command exits with
+// kCannotAsk.
 bool CanAsk();
 inline constexpr int kCannotAsk = 2;
 // Asks "On SERVER, WHAT. Continue?" and waits for the answer; anything but yes is no.

@@ -6,7 +6,7 @@
 namespace belfry::cli {
 namespace {
 
-// What one message may be at most, whatever the broker is set to.
+// The maximum size of a message under any broker configuration.
 constexpr size_t kPayloadBytesMax = size_t{64} << 20;
 
 }  // namespace
@@ -23,7 +23,7 @@ StatusOr<std::string> ReadStandardInput() {
           "separately");
     }
   }
-  // What was read is not the whole message.
+  // After a read error the text is incomplete, and must not be used.
   if (std::ferror(stdin) != 0) return InvalidArgument(std::string(kCannotRead));
   return text;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// All of standard input as one message.
+// Reads all of standard input as one message.
 //
 // Threads: Confined to the main thread. Errors: what is wrong, and what to do.
 #pragma once

@@ -17,7 +17,7 @@ bool TextLines::ReadPiece() {
 bool TextLines::AtLineEnd() {
   if (bytes_.back() != '\n') return false;
   if (*encoding_ == TextEncoding::kUtf8) return true;
-  // Of a unit in UTF-16 this byte is the first or the second.
+  // In UTF-16, this byte may be the first or the second of its code unit.
   const bool is_second = bytes_.size() % 2 == 0;
   if (*encoding_ == TextEncoding::kUtf16Big) return is_second && bytes_[bytes_.size() - 2] == 0;
   if (is_second) return false;
@@ -39,7 +39,7 @@ bool TextLines::Read() {
     }
     if (AtLineEnd()) break;
   }
-  // What an error cut short is no line.
+  // Discard a line that a read error has cut short.
   return !bytes_.empty() && std::ferror(file_) == 0;
 }
 
@@ -51,7 +51,7 @@ bool TextLines::Next(std::string& line) {
     return false;
   }
   std::string_view rest = raw_ ? *text : WithoutMark(*text);
-  // Behind the last line's end there may be a mark alone.
+  // A byte-order mark alone after the last line ending is not a line.
   if (rest.empty()) return false;
   if (rest.ends_with('\n')) {
     rest.remove_suffix(1);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The lines of a text as people save it, one by one as they come: without their ends, LF or CRLF,
-// and without byte-order marks, of which files put together have several; UTF-16 becomes UTF-8.
-// Other bytes stay as they are. Or, raw, each line byte by byte.
+// Reads a text file line by line, as the lines arrive. Strips line endings (LF or CRLF) and
+// byte-order marks, of which concatenated files have several, and converts UTF-16 to UTF-8. Other
+// bytes are unchanged. Raw mode strips only the LF.
 //
-// Threads: Confined to its owner, who keeps the file.
-// Fails: Next is false, and problem or the file's error says why. What was read of that line is
-// lost.
+// Threads: Confined to its owner, which also owns the file.
+// Errors: Next returns false, and problem() or the file's error flag says why. The partly read line
+// is lost.
 #pragma once
 
 #include <cstdio>
@@ -21,22 +21,23 @@ class TextLines {
  public:
   TextLines(std::FILE* file, bool raw) : file_(file), raw_(raw) {}
 
-  // False: there is none.
+  // Returns false at the end of the file, or on an error.
   bool Next(std::string& line);
-  // What is wrong with the text, and what to do, as the end of a sentence about it. Empty: nothing.
+  // Returns what is wrong with the text and what to do, worded to follow the file's name. Empty if
+  // nothing is wrong.
   const std::string& problem() const { return problem_; }
 
  private:
-  // One line with its end into bytes_, as far as there is one.
+  // Reads one line into `bytes_`, including its line ending if it has one.
   bool Read();
-  // Up to a byte that may end a line; false: nothing is left.
+  // Reads up to a byte that may end a line. Returns false if nothing is left.
   bool ReadPiece();
-  // Whether bytes_ end with a line's end. May read the other half of it.
+  // Returns true if `bytes_` ends with a line ending. May read the second byte of a UTF-16 newline.
   bool AtLineEnd();
 
   std::FILE* const file_;
   const bool raw_;
-  // None: nothing was read yet.
+  // Nullopt until the first read.
   std::optional<TextEncoding> encoding_;
   std::string bytes_;
   std::string problem_;

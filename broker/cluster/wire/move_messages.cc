@@ -53,7 +53,7 @@ std::optional<core::SessionImage> FromProto(const peer::v1::SessionImage& image)
   for (const peer::v1::SessionImage::Subscription& each : image.subscriptions()) {
     if (each.kind() > static_cast<uint32_t>(kLastFilterKind)) return std::nullopt;
     const FilterView filter{static_cast<FilterKind>(each.kind()), each.text()};
-    // A literal may be a hidden topic, which no client's filter is.
+    // A literal may name a hidden topic, which ValidateFilter would reject.
     const bool is_valid = filter.kind == FilterKind::kLiteral
                               ? !filter.text.empty() && filter.text.size() <= kTopicBytesMax
                               : ValidateFilter(filter, kTopicBytesMax).ok();
@@ -78,7 +78,7 @@ peer::v1::EndedMove ToProto(const core::EndedMove& move) {
 }
 
 core::EndedMove FromProto(const peer::v1::EndedMove& move) {
-  // A later release may know more causes.
+  // A newer release may send results that this one does not know.
   const bool is_known = move.result() <= static_cast<uint32_t>(core::MoveResult::kCancelled);
   return {
       .id = FromProto(move.id()),

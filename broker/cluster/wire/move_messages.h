@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Converts between the core's values for a session that moves, and those of belfry.peer.v1.
+// Converts the core's session move types to and from belfry.peer.v1 messages.
 //
 // Threads: Thread-safe, pure functions.
 #pragma once
@@ -14,7 +14,7 @@ namespace belfry::cluster {
 
 peer::v1::SessionImage ToProto(const core::SessionImage& image);
 peer::v1::EndedMove ToProto(const core::EndedMove& move);
-// None: a filter or policy is not valid.
+// Returns nullopt if a filter or an overflow policy is invalid.
 std::optional<core::SessionImage> FromProto(const peer::v1::SessionImage& image);
 core::EndedMove FromProto(const peer::v1::EndedMove& move);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A protobuf message as a test writes it: FromText<v1::TopicLog>("floor: 3 head: 10").
+// Parses a protobuf message from text format: FromText<v1::TopicLog>("floor: 3 head: 10").
 #pragma once
 
 #include <google/protobuf/text_format.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A command line as a test writes it, and what became of it.
+// Helpers that parse a command line in a test, and return its command, options or error.
 //
-// Threads: Confined to the test; the variables of belfry are cleared.
+// Threads: Confined to the test. Parse unsets the server, TLS and login environment variables.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -28,7 +28,7 @@ inline std::variant<Invocation, Exit> Parse(const Words& words) {
   return ParseCommandLine(static_cast<int>(pointers.size()), pointers.data());
 }
 
-// Empty if it was accepted.
+// Returns the usage error, or an empty string if the command line is accepted.
 inline std::string ErrorOf(const Words& words) {
   const auto parsed = Parse(words);
   const Exit* exit = std::get_if<Exit>(&parsed);

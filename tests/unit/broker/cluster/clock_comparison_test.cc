@@ -12,7 +12,7 @@ using std::chrono::seconds;
 
 class ClockComparisonTest : public testing::Test {
  protected:
-  // One question and its answer, which take that long each.
+  // Exchanges one question and its answer, with the given one-way latencies.
   void Compare(Duration there, Duration back) {
     const auto question = comparison_.TakeQuestion(here_);
     ASSERT_TRUE(question);
@@ -44,14 +44,14 @@ TEST_F(ClockComparisonTest, FindsHowFarTheOtherClockIsAhead) {
   EXPECT_EQ(comparison_.ahead(), Duration(-hours(3)) + milliseconds(1));
 }
 
-TEST_F(ClockComparisonTest, ASlowLinkIsNoDifference) {
+TEST_F(ClockComparisonTest, ASlowLinkIsNotReportedAsSkew) {
   CompareOften(seconds(15), seconds(0));
   EXPECT_EQ(comparison_.ahead(), Duration(0));
   CompareOften(seconds(0), seconds(15));
   EXPECT_EQ(comparison_.ahead(), Duration(0));
 }
 
-TEST_F(ClockComparisonTest, OneStrangeAnswerIsNoDifferenceAndACorrectionCountsAtOnce) {
+TEST_F(ClockComparisonTest, IgnoresOneOutlierButAppliesACorrectionAtOnce) {
   CompareOften(seconds(0), seconds(0));
   other_.SetWall(hours(1));
   Compare(seconds(0), seconds(0));

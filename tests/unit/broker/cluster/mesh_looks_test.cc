@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What operators ask of other nodes.
+// Tests the requests that a node sends to its peers (looks.h).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -14,8 +14,8 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-// "c" is an older version. The others answer with the question's session_id and their own name,
-// when the test says so.
+// "c" runs an older version. The other nodes reply with the question's session_id and their own id
+// when the test calls Answer.
 class MeshLooksTest : public MeshTest {
  protected:
   MeshLooksTest() {
@@ -51,7 +51,7 @@ class MeshLooksTest : public MeshTest {
   std::vector<std::string> heard_;
 };
 
-TEST_F(MeshLooksTest, AnswersComeBackToWhoAsked) {
+TEST_F(MeshLooksTest, AnswersReachTheirCallers) {
   EXPECT_TRUE(StatusOf("a", "b").answers_looks);
   Ask("b", "1");
   Ask("b", "2");
@@ -68,7 +68,7 @@ TEST_F(MeshLooksTest, AnOlderVersionIsNotAsked) {
   EXPECT_TRUE(StatusOf("a", "c").up());
 }
 
-TEST_F(MeshLooksTest, NobodyWaitsLongForAnAnswer) {
+TEST_F(MeshLooksTest, ARequestTimesOutAndItsLateAnswerIsIgnored) {
   Ask("b", "1");
   town_.Run(Looks::kPatience);
   EXPECT_THAT(heard_, ElementsAre("nothing"));

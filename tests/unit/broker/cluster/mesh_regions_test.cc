@@ -50,7 +50,7 @@ TEST_F(MeshRegions, AMessageEntersARegionOnceAndOnlyForSubscribers) {
   EXPECT_EQ(StatusOf("b", "c").entry, "");
 }
 
-TEST_F(MeshRegions, AnEntryNodeThatDiesCostsTheOthersNothing) {
+TEST_F(MeshRegions, OtherNodesLoseNoMessagesWhenTheEntryNodeDies) {
   town_.StartTogether({"a", "b", "c", "d"});
   const auto client = Subscriber(BehindTheEntry(), Literal("t"));
   node("a").Publish("t", "1");
@@ -59,7 +59,7 @@ TEST_F(MeshRegions, AnEntryNodeThatDiesCostsTheOthersNothing) {
   node("a").Publish("t", "2");
   town_.Run(std::chrono::seconds(1));
   std::vector<std::string> events = client->sink.Take();
-  // For what the entry node's own clients may have published.
+  // Ignore the gap that covers what the entry node's own clients may have published.
   std::erase(events, kUnknownGap);
   EXPECT_THAT(events, testing::ElementsAre("t=1", "t=2"));
 }

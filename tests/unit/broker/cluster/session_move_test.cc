@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who may claim a standby, what it counts against, and how a move is counted. The simulation
-// (tests/sim/session_moves) has the messages.
+// Tests who may claim a standby, which limits it counts against, and how moves are counted. The
+// simulation (tests/sim/session_moves) tests message delivery.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -89,7 +89,7 @@ class SessionMove : public testing::Test {
     town_.nodes.at("a")->Publish("news", "between");
     town_.Settle();
   }
-  // What a client gets at node b.
+  // Connects a client to node b, subscribes it, and returns what it receives.
   std::vector<std::string> Arrive(core::SessionOptions options, uint32_t id = 1) {
     Client next;
     Open("b", next, std::move(options));
@@ -145,7 +145,7 @@ TEST_F(SessionMove, AStandbyCountsForItsUserUntilItExpires) {
   Leave();
   EXPECT_EQ(std::pair(usage->connections.load(), usage->subscriptions.load()), std::pair(1ul, 1ul));
   EXPECT_EQ(town_.nodes.at("a")->Publish("news", "counted once").subscribers, 1u);
-  // It must not hold up a drain of its node.
+  // The standby counts as parked, so that it does not delay a drain of its node.
   EXPECT_EQ(broker("b").counters().sessions_parked.value(), 1u);
   town_.Run(std::chrono::seconds(6));
   EXPECT_EQ(broker("b").counters().sessions_parked.value(), 0u);

@@ -23,7 +23,7 @@ std::string TextOf(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-TEST(FileCopy, AppearsWhole) {
+TEST(FileCopy, AppearsOnlyWhenFinished) {
   const test::TempFolder folder;
   const std::string path = folder.Path("copy");
   auto copy = FileCopy::Begin(path + "/");
@@ -40,7 +40,7 @@ TEST(FileCopy, AppearsWhole) {
   EXPECT_FALSE(std::filesystem::exists(path + ".partial"));
 }
 
-TEST(FileCopy, LeavesNothingWhenItIsGivenUp) {
+TEST(FileCopy, LeavesNothingWhenAbandoned) {
   const test::TempFolder folder;
   const std::string path = folder.Path("copy");
   {
@@ -52,7 +52,7 @@ TEST(FileCopy, LeavesNothingWhenItIsGivenUp) {
   EXPECT_FALSE(std::filesystem::exists(path + ".partial"));
 }
 
-TEST(FileCopy, ReplacesNothing) {
+TEST(FileCopy, RejectsADirectoryThatIsNotEmpty) {
   const test::TempFolder folder;
   std::ofstream(folder.Path("file")) << "mine";
   const auto copy = FileCopy::Begin(folder.Path(""));
@@ -82,7 +82,7 @@ TEST(FileCopy, BelongsToTheOwnerOfTheEmptyFolder) {
   EXPECT_EQ(found.st_mode & 07777, 0750u);
 }
 
-TEST(FileCopy, TwoAtOnceDoNotMix) {
+TEST(FileCopy, ConcurrentCopiesDoNotMix) {
   const test::TempFolder folder;
   const std::string path = folder.Path("copy");
   std::filesystem::create_directory(path + ".partial");
@@ -110,7 +110,7 @@ TEST(FileCopy, FillsALinkedFolder) {
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder.Path("disk")), {}), 1);
 }
 
-TEST(FileCopy, NothingLeadsOutOfTheFolder) {
+TEST(FileCopy, RejectsPathsThatEscapeTheDirectory) {
   const test::TempFolder folder;
   auto copy = FileCopy::Begin(folder.Path("copy"));
   ASSERT_TRUE(copy.ok());

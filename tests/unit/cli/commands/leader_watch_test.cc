@@ -15,7 +15,7 @@ v1::ListNodesResponse ClusterWithLeaders(uint32_t leaders) {
   return cluster;
 }
 
-TEST(LeaderWatchTest, ReportsGroupsThatStayWithoutALeader) {
+TEST(LeaderWatchTest, ReportsShardsThatStayWithoutALeader) {
   for (const uint32_t leaders : {0, 15, 31}) {
     LeaderWatch watch;
     for (int poll = 1; poll < LeaderWatch::kPollsMax; ++poll) {
@@ -25,16 +25,16 @@ TEST(LeaderWatchTest, ReportsGroupsThatStayWithoutALeader) {
   }
 }
 
-TEST(LeaderWatchTest, WaitsWhileCopiesArrive) {
+TEST(LeaderWatchTest, WaitsWhileReplicasAreCopied) {
   LeaderWatch watch;
-  // The first poll may still count copies of the disk that is gone.
+  // The first poll may still count the replicas on the lost disk.
   EXPECT_FALSE(watch.MajorityMayBeLost(ClusterWithLeaders(15), 11));
   for (uint64_t poll = 0; poll < 48; ++poll) {
     EXPECT_FALSE(watch.MajorityMayBeLost(ClusterWithLeaders(15), poll / 3));
   }
 }
 
-TEST(LeaderWatchTest, StartsAgainWhenAllGroupsHaveLeaders) {
+TEST(LeaderWatchTest, ResetsWhenAllShardsHaveLeaders) {
   LeaderWatch watch;
   for (int poll = 0; poll < 20; ++poll) {
     EXPECT_FALSE(watch.MajorityMayBeLost(ClusterWithLeaders(poll % 4 == 0 ? 16 : 15), 0));

@@ -17,7 +17,7 @@ Words Ours(const Words& words) {
   return InOurWords(words, [](const std::string& option) { return option == "--server"; });
 }
 
-TEST(OtherWords, BecomeOurCommand) {
+TEST(OtherWords, AliasesBecomeBelfryCommands) {
   EXPECT_EQ(Ours({"publish", "a", "hi"}), (Words{"pub", "a", "hi"}));
   EXPECT_EQ(Ours({"psubscribe", "a*"}), (Words{"sub", "--glob", "a*"}));
   EXPECT_EQ(Ours({"topic", "list", "--json"}), (Words{"topics", "--json"}));
@@ -26,13 +26,13 @@ TEST(OtherWords, BecomeOurCommand) {
   EXPECT_EQ(Ours({"version"}), Words{"--version"});
 }
 
-TEST(OtherWords, HelpIsOfTheCommandBehindIt) {
+TEST(OtherWords, HelpAppliesToTheCommandThatFollows) {
   EXPECT_EQ(Ours({"help"}), Words{"--help"});
   EXPECT_EQ(Ours({"help", "topic", "set"}), (Words{"topic", "set", "--help"}));
   EXPECT_EQ(Ours({"help", "subscribe"}), (Words{"sub", "--help"}));
 }
 
-TEST(OtherWords, OnlyInThePlaceOfACommand) {
+TEST(OtherWords, ArgumentsAreNotTranslated) {
   for (const Words& ours : std::vector<Words>{{},
                                               {"pub", "publish", "help"},
                                               {"topics", "list"},
@@ -44,10 +44,10 @@ TEST(OtherWords, OnlyInThePlaceOfACommand) {
   }
 }
 
-TEST(OtherWords, NeverStandForACommandOfOurs) {
+TEST(OtherWords, NoAliasShadowsACommand) {
   const CommandTree tree;
   for (const std::string& ours : tree.Commands()) {
-    // Without a topic it lists the nodes, as it did before topics had members.
+    // Without a topic, "members" is an alias that lists the nodes.
     if (ours == "members") continue;
     EXPECT_EQ(OurCommand(ours), ours);
     for (const std::string& theirs : OtherWordsIn("")) EXPECT_NE(theirs, ours);
@@ -72,7 +72,7 @@ TEST(OtherWords, ErrorsNameWhatWasProbablyMeant) {
   }
 }
 
-// As people type them who come from nats, redis-cli and the tools of Kafka.
+// The commands that users of nats, redis-cli and the Kafka tools type.
 TEST(OtherWords, WordsOfOtherToolsWork) {
   const std::string id = "00c5a80f3b9e2d17";
   EXPECT_EQ(CommandOf<PubCommand>({"publish", "t", "hi"}).payload, "hi");
@@ -91,8 +91,8 @@ TEST(OtherWords, WordsOfOtherToolsWork) {
   CommandOf<ClusterCommand>({"cluster", "nodes"});
 }
 
-// Each becomes what the other one is.
-TEST(OtherWords, ThingsAndActionsHaveManyNamesAndEitherOrder) {
+// Each pair is an alias and the Belfry command that it must become.
+TEST(OtherWords, ResourcesAndActionsHaveAliasesInEitherOrder) {
   for (const auto& [theirs, ours] : std::vector<std::pair<Words, Words>>{
            {{"drain", "a"}, {"node", "drain", "a"}},
            {{"uncordon", "a"}, {"node", "undrain", "a"}},
@@ -118,16 +118,16 @@ TEST(OtherWords, ThingsAndActionsHaveManyNamesAndEitherOrder) {
            {{"show", "sessions"}, {"sessions"}},
            {{"sessions", "kick", "0"}, {"session", "kick", "0"}},
            {{"topic", "produce", "a", "hi"}, {"pub", "a", "hi"}},
-           // Of kafka-topics.
+           // The syntax of kafka-topics.
            {{"topics", "--list"}, {"topics"}},
            {{"topics", "--describe", "--topic", "a"}, {"topic", "show", "a"}},
            {{"topics", "--delete", "--topic", "a"}, {"topic", "delete", "a"}},
-           // Of rabbitmqctl.
+           // The syntax of rabbitmqctl.
            {{"list_queues"}, {"topics"}},
            {{"list_connections"}, {"sessions"}},
            {{"cluster_status"}, {"cluster"}},
            {{"delete_queue", "a"}, {"topic", "delete", "a"}},
-           // Of redis-cli.
+           // The syntax of redis-cli.
            {{"PUBLISH", "A", "HI"}, {"pub", "A", "HI"}},
            {{"CLIENT", "LIST"}, {"sessions"}},
            {{"-h", "10.0.0.1", "-p", "7451", "ping"}, {"--server", "10.0.0.1:7451", "status"}},
@@ -142,7 +142,7 @@ TEST(OtherWords, ThingsAndActionsHaveManyNamesAndEitherOrder) {
   EXPECT_EQ(Ours({"topics", "show"}), (Words{"topics", "show"})) << "a filter";
 }
 
-TEST(OtherWords, OfStoresWithKeys) {
+TEST(OtherWords, KeyValueAliasesBecomeGetAndPut) {
   EXPECT_EQ(Ours({"kv", "put", "a", "k", "v"}), (Words{"put", "a", "k", "v"}));
   EXPECT_EQ(Ours({"HGETALL", "a"}), (Words{"get", "a"}));
   EXPECT_EQ(CommandOf<GetCommand>({"get", "a", "nodes"}).key, "nodes");
@@ -161,14 +161,14 @@ TEST(OtherWords, ACommandMayComeAsOneWord) {
     EXPECT_TRUE(erase.yes);
   }
   EXPECT_EQ(CommandOf<PubCommand>({"pub a 'two loaves'"}).payload, "two loaves");
-  // Topics and messages stay as they are.
+  // Topics and messages are not split.
   EXPECT_EQ(CommandOf<PubCommand>({"pub", "a b", "c d"}).topic, "a b");
   EXPECT_EQ(CommandOf<TopicsCommand>({"topics", "a b"}).filter, "a b");
   EXPECT_EQ(CommandOf<TopicShowCommand>({"topic", "show", "a b"}).topic, "a b");
   EXPECT_EQ(ErrorOf({" "}), ErrorOf({}));
 }
 
-TEST(OtherWords, WhatChangesSomethingIsNamed) {
+TEST(OtherWords, ARemarkNamesTheCommandBehindARiskyAlias) {
   const auto remark = [](const Words& words) {
     const auto parsed = Parse(words);
     return std::get<Invocation>(parsed).remark;
@@ -182,7 +182,7 @@ TEST(OtherWords, WhatChangesSomethingIsNamed) {
             "# alias for belfry topic show; to read the topic queue, add --literal");
 }
 
-TEST(OtherWords, WhatWeHaveNotHasAHint) {
+TEST(OtherWords, UnsupportedCommandsGetAHint) {
   for (const Words& words :
        std::vector<Words>{{"logs"},
                           {"logs", "a", "-f"},

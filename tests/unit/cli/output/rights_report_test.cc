@@ -10,7 +10,7 @@ namespace {
 
 const CanCommand kPublishRooms{.user = "", .right = "publish", .topic = "rooms.1"};
 
-TEST(RightsReport, WhoIAmAndWhatIMayDo) {
+TEST(RightsReport, ShowsTheUserWithPermissionsAndLimits) {
   const auto who = FromText<v1::WhoAmIResponse>(R"(
       user: "chat" login: "token" expires_unix_ms: 1003000
       rights { right: "publish"
@@ -36,7 +36,7 @@ TEST(RightsReport, WhoIAmAndWhatIMayDo) {
   EXPECT_NE(WhoAmIText(who, 1'003'000, Style()).find(", expired"), std::string::npos);
 }
 
-TEST(RightsReport, WhoHasNoRulesOrNoUser) {
+TEST(RightsReport, SaysWhenThereAreNoRulesOrNoUsers) {
   EXPECT_EQ(
       WhoAmIText(FromText<v1::WhoAmIResponse>(R"(user: "default" login: "none")"), 0, Style()),
       "user          default, not logged in\n"
@@ -48,7 +48,7 @@ TEST(RightsReport, WhoHasNoRulesOrNoUser) {
             R"({"user":null,"login":"none","expires_unix_ms":null,"rights":{},"limits":[]})");
 }
 
-TEST(RightsReport, WhichRuleDecides) {
+TEST(RightsReport, NamesTheDecidingRule) {
   const auto says = [](const std::string& answer) {
     return CanText("chat", kPublishRooms, FromText<v1::CheckRightResponse>(answer), Style());
   };
@@ -61,7 +61,7 @@ TEST(RightsReport, WhichRuleDecides) {
             "everybody may publish rooms.1: this broker has no users configured\n");
 }
 
-TEST(RightsReport, WhichRuleDecidesAsJson) {
+TEST(RightsReport, NamesTheDecidingRuleInJson) {
   EXPECT_EQ(CanJson("chat", kPublishRooms,
                     FromText<v1::CheckRightResponse>(
                         R"(allowed: true rule { pattern: "rooms.>" from: "user chat" })")),

@@ -23,7 +23,7 @@ AddOutcome Failed(uint32_t code) {
   return outcome;
 }
 
-TEST(ValueFormat, Values) {
+TEST(ValueFormat, PrintsAnEntryOnOneLineWithOneId) {
   MessageFields value{.topic = "t", .payload = "two\nlines", .key = "k"};
   value.position = Position{0x7f, 3};
   EXPECT_EQ(ValueText(value), "k two\\nlines");
@@ -33,7 +33,7 @@ TEST(ValueFormat, Values) {
   EXPECT_EQ(ValueText({.topic = "t", .payload = "x"}), "\"\" x");
 }
 
-TEST(ValueFormat, Changes) {
+TEST(ValueFormat, PrintsTheIdOrTheSumOfAWrite) {
   AddOutcome outcome = Ok(3);
   EXPECT_EQ(ChangeText(outcome), "ok: stored, id 7f-3");
   EXPECT_NE(ChangeJson(outcome).find(R"("code":null,"id":"7f-3","sum":null})"), std::string::npos);
@@ -43,7 +43,7 @@ TEST(ValueFormat, Changes) {
   EXPECT_EQ(ChangeProblem({}, outcome), "");
 }
 
-TEST(ValueFormat, ProblemsNameTheCure) {
+TEST(ValueFormat, ErrorsNameTheFix) {
   PutCommand put;
   put.topic = "rooms.1";
   put.key = "topic";

@@ -13,7 +13,7 @@ namespace {
 using std::string_literals::operator""s;
 using Lines = std::vector<std::string>;
 
-// What is wrong stands behind them, after a "!".
+// Returns the lines of `bytes`. A problem is appended as a last line that starts with "!".
 Lines LinesOf(const std::string& bytes, bool raw = false) {
   std::FILE* const file = std::tmpfile();
   std::fwrite(bytes.data(), 1, bytes.size(), file);
@@ -26,7 +26,7 @@ Lines LinesOf(const std::string& bytes, bool raw = false) {
   return lines;
 }
 
-TEST(TextLines, EndWithOrWithoutACarriageReturn) {
+TEST(TextLines, StripsLfAndCrlf) {
   EXPECT_EQ(LinesOf(""), Lines());
   EXPECT_EQ(LinesOf("one\ntwo\n"), (Lines{"one", "two"}));
   EXPECT_EQ(LinesOf("one\r\n\r\ntwo"), (Lines{"one", "", "two"}));
@@ -34,7 +34,7 @@ TEST(TextLines, EndWithOrWithoutACarriageReturn) {
   EXPECT_EQ(LinesOf("\xFF\xFA\0x\n"s), Lines{"\xFF\xFA\0x"s}) << "other bytes stay";
 }
 
-TEST(TextLines, MarksAreNoPartOfThem) {
+TEST(TextLines, StripsByteOrderMarks) {
   EXPECT_EQ(LinesOf("\xEF\xBB\xBFone\n\xEF\xBB\xBFtwo\n"), (Lines{"one", "two"}))
       << "of two files put together";
   EXPECT_EQ(LinesOf("\xEF\xBB\xBF"), Lines());
@@ -42,7 +42,7 @@ TEST(TextLines, MarksAreNoPartOfThem) {
 }
 
 TEST(TextLines, Utf16BecomesUtf8) {
-  // The characters U+0A0A and U+010A have the byte of a line's end in them.
+  // The characters U+0A0A and U+010A contain the newline byte.
   const Lines wanted = {"aß", "\u0A0A\u010A", "", "b"};
   EXPECT_EQ(LinesOf("\xFF\xFE"
                     "a\0\xDF\0\r\0\n\0"
@@ -59,7 +59,7 @@ TEST(TextLines, Utf16BecomesUtf8) {
   EXPECT_EQ(LinesOf("\xFF\xFE"s), Lines());
 }
 
-TEST(TextLines, SayWhatIsWrongWithTheText) {
+TEST(TextLines, ReportsEncodingProblems) {
   EXPECT_EQ(LinesOf("\xFF\xFE"
                     "a\0\n\0"
                     "b"s),
@@ -70,7 +70,7 @@ TEST(TextLines, SayWhatIsWrongWithTheText) {
             std::string::npos);
 }
 
-TEST(TextLines, RawOnesKeepEachByte) {
+TEST(TextLines, RawModeKeepsEveryByte) {
   EXPECT_EQ(LinesOf("\xEF\xBB\xBFone\r\ntwo", true), (Lines{"\xEF\xBB\xBFone\r", "two"}));
   EXPECT_EQ(LinesOf("\xFF\xFE"
                     "a\0\n\0"s,
