@@ -25,19 +25,19 @@ class BatchPublisher final : private AppendWaiter {
   // One outcome for each message, in their order.
   using Done = std::function<void(std::span<const PublishOutcome>)>;
 
-  // With a producer, a log stores the message with each sequence once.
+  // With a `producer_id`, a log deduplicates the messages by sequence number.
   explicit BatchPublisher(Broker& broker, std::string producer_id = {}, uint64_t first_sequence = 0)
       : broker_(broker), producer_id_(std::move(producer_id)), first_sequence_(first_sequence) {}
   BatchPublisher(const BatchPublisher&) = delete;
   BatchPublisher& operator=(const BatchPublisher&) = delete;
   ~BatchPublisher() override;
 
-  // As Broker::Publish and Broker::PublishNamed.
+  // See Broker::Publish and Broker::PublishNamed.
   const PublishOutcome& Add(const wire::PublishView& publish, const Publisher& publisher);
   const PublishOutcome& AddNamed(const wire::PublishView& publish, const Publisher& publisher);
   // Calls `done` before it returns if no message waits for a log. `tenure`: see Append.
   void Send(Done done, uint64_t tenure = 0);
-  // Some outcomes are still to come.
+  // Returns true while outcomes are pending.
   bool busy() const { return pending_ != 0; }
 
  private:
@@ -48,7 +48,7 @@ class BatchPublisher final : private AppendWaiter {
   Broker& broker_;
   const std::string producer_id_;
   const uint64_t first_sequence_;
-  // 0: no batch has waited for a log yet.
+  // 0 until a batch has waited for a log.
   uint64_t waiter_ = 0;
   std::vector<PublishOutcome> outcomes_;
   size_t pending_ = 0;

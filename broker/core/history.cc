@@ -12,8 +12,8 @@ namespace belfry::core {
 namespace {
 
 constexpr uint64_t kHistoryReadBytes = 256 << 10;
-// Chunks without a selected message, about 4 MiB, after which the reader gets a sign of life.
-constexpr size_t kFruitlessMax = 16;
+// After this many chunks without a selected message (about 4 MiB), the reader gets a keepalive.
+constexpr size_t kChunksPerProgress = 16;
 
 }  // namespace
 
@@ -85,7 +85,7 @@ void History::BeginIn(const Ref<const ReplayTopic>& topic) {
     return End(ErrorCode::kNone);
   }
   topic_ = topic;
-  // The floor first: see ReplayTopic.
+  // Read the floor before the head. See ReplayTopic.
   const Offset floor = topic_->floor();
   const Offset head = topic_->head();
   head_ = head;
@@ -98,7 +98,7 @@ void History::BeginIn(const Ref<const ReplayTopic>& topic) {
     if (reads_values()) return End(ErrorCode::kBadStart);
     end_ = std::min({end_, before->offset, *limit});
   }
-  // Those that change while they are read move to its end.
+  // Entries that change during the read move to the end of the log.
   if (reads_values()) end_ = std::numeric_limits<Offset>::max();
   messages_left_ = request_.messages_max;
   bytes_left_ = request_.bytes_max;
@@ -112,7 +112,7 @@ void History::BeginIn(const Ref<const ReplayTopic>& topic) {
       return BeginAt(0);
     case ReplayStart::At::kLastN: {
       const Offset wanted = head - std::min(head, start.value);
-      return BeginBehind({.next = wanted}, std::max(floor, wanted));
+      return BeginAfterGap({.next = wanted}, std::max(floor, wanted));
     }
     case ReplayStart::At::kLastMatching:
       return BeginAtLastMatching();
@@ -154,10 +154,10 @@ void History::BeginAtLastMatching() {
 void History::BeginAtTime(const Landmark& time, Offset from) {
   ReplayBeginning beginning{.next = from};
   AddRemoved(*topic_, time, beginning);
-  BeginBehind(std::move(beginning), from);
+  BeginAfterGap(std::move(beginning), from);
 }
 
-void History::BeginBehind(ReplayBeginning beginning, Offset from) {
+void History::BeginAfterGap(ReplayBeginning beginning, Offset from) {
   const Offset through = std::min(from, end_);
   if (beginning.next < through) {
     beginning.gap = Gap::OfRetention(topic_->name(), topic_->epoch(), beginning.next, through);
@@ -223,13 +223,13 @@ void History::OnRead(const ReadAnswer& answer) {
     next_ = std::max(next_, answer.floor);
     if (!damaged_from_) damaged_from_ = next_;
     next_ = answer.damaged_to;
-    // The damage may go on where this read ended.
+    // The damage may continue beyond this read.
     if (!answer.chunk) return ReadOn();
   }
   TellDamage();
   if (!answer.chunk) {
-    // Retention has overtaken what was asked for, and the next is further on; or the topic was
-    // deleted.
+    // Either retention has removed the requested range and reading continues at the floor, or the
+    // topic was deleted.
     if (!is_overtaken) return Finish();
     next_ = answer.floor;
     return ReadOn();
@@ -271,8 +271,9 @@ void History::Select(const RecordBatch& chunk, std::span<const Offset> offsets) 
         bytes += record->bytes().size();
         records.emplace_back(std::move(record));
       });
-  if (!records.empty() || ++fruitless_ % kFruitlessMax == 0) reader_.OnRecords(records);
-  if (!records.empty()) fruitless_ = 0;
+  if (!records.empty() || ++chunks_without_match_ % kChunksPerProgress == 0)
+    reader_.OnRecords(records);
+  if (!records.empty()) chunks_without_match_ = 0;
   Count(records.size(), bytes);
 }
 
@@ -284,7 +285,7 @@ void History::Count(uint64_t messages, uint64_t bytes) {
 void History::Finish() {
   TellDamage();
   Offset through = std::min(next_, end_);
-  // Behind all values the log goes on where it ended when they were asked for.
+  // After all entries, the reader's position is the head as of the start of the request.
   if (reads_values()) through = messages_left_ == 0 || bytes_left_ == 0 ? told_ : head_;
   if (through > told_) reader_.OnRemoved(*topic_, through, std::nullopt);
   End(ErrorCode::kNone);

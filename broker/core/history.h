@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads what the log of one topic has, up to its head as it was at the beginning, or to the limits
-// of the request. The next chunk is asked for when the reader has taken what there is; only a log
-// in another region is read in advance.
+// Reads one topic's log up to its head as of the start of the read, or to the limits of the
+// request. Requests the next chunk when the reader has consumed the previous one; only a log in
+// another region is read ahead.
 //
 //     where it begins (Locate for a time) ─▶ Read ─▶ OnChunk ─▶ Read ─▶ … ─▶ OnEnd
 //
 // Threads: Confined to its broker's reactor; the log answers on threads of its own, and each answer
-// is posted home. Ownership: by its reader.
+// is posted to the reactor. Ownership: by its reader.
 #pragma once
 
 #include <cstdint>
@@ -33,24 +33,25 @@ class History {
  public:
   class Reader {
    public:
-    // False: reading stops until History::ReadOn.
+    // If this returns false, reading pauses until History::ReadOn.
     virtual bool writable() const = 0;
     virtual void OnChunk(const Ref<const RecordBatch>& chunk) = 0;
-    // Instead of OnChunk, if the request selects messages. Empty: the search continues.
+    // Replaces OnChunk if the request selects messages. An empty span means that the search
+    // continues.
     virtual void OnRecords(std::span<const Parcel> records) = 0;
-    // Instead of OnRecords, for a reader that can send values as they are. Returns false if it
-    // cannot.
+    // Replaces OnRecords for a reader that can send key-value entries unchanged. Returns false if
+    // the reader cannot.
     virtual bool OnValues(const RecordBatch& /*chunk*/, std::span<const Offset> /*offsets*/) {
       return false;
     }
     // Nothing is left before `through`; `gap` says which requested messages are lost there.
     virtual void OnRemoved(const ReplayTopic& topic, Offset through,
                            const std::optional<Gap>& gap) = 0;
-    // All that a request with `count_values` gets.
+    // The only result of a request with `count_values`.
     virtual void OnCount(uint64_t /*values*/) {}
-    // The topic has no message yet.
+    // Called if the topic has no messages yet.
     virtual void OnNoLog() = 0;
-    // The last call, unless it was OnNoLog.
+    // The last call, unless OnNoLog was called instead.
     virtual void OnEnd(ErrorCode error) = 0;
 
    protected:
@@ -59,19 +60,19 @@ class History {
 
   struct Request {
     std::string topic{};
-    // Not kResume.
+    // Must not be kResume.
     ReplayStart start{.at = ReplayStart::At::kEarliest};
-    // None: all messages.
+    // The keys to select. Empty selects all messages.
     std::vector<std::string> keys{};
-    // Exclusive; 0: the head.
+    // The exclusive end offset. 0 means the head.
     Offset to = 0;
-    // Another end, also at offset 0. Epoch 0: of any log.
+    // A second exclusive end, which may be at offset 0. Epoch 0 matches any log.
     std::optional<Position> before{};
     uint64_t messages_max = std::numeric_limits<uint64_t>::max();
     uint64_t bytes_max = std::numeric_limits<uint64_t>::max();
-    // Instead of messages, how many keys have a value.
+    // Requests the number of keys that have a value, instead of messages.
     bool count_values = false;
-    // Asked before each answer of the log is passed on. Null: the broker itself reads.
+    // Checked before each answer of the log is passed on. Null if the broker itself reads.
     rights::Guard* guard = nullptr;
   };
 
@@ -81,9 +82,9 @@ class History {
   }
 
   void Begin();
-  // The reader is writable again.
+  // Resumes reading. Call when the reader is writable again.
   void ReadOn();
-  // The head of the log when reading began; epoch 0: there is no log.
+  // Returns the head of the log when reading began. The epoch is 0 if there is no log.
   Position first_head() const { return {topic_ ? topic_->epoch() : 0, head_}; }
 
  private:
@@ -97,11 +98,11 @@ class History {
   void BeginIn(const Ref<const ReplayTopic>& topic);
   void ContinueIn(const Ref<const ReplayTopic>& topic);
   void BeginAtLastMatching();
-  // At the first message since `time` that the log still has.
+  // Begins at `from`, the first message since `time` that the log still has.
   void BeginAtTime(const Landmark& time, Offset from);
-  // At `from`, and reports the requested messages before it that are gone.
-  void BeginBehind(ReplayBeginning beginning, Offset from);
-  // Retention may have removed that message.
+  // Begins at `from`, and reports the requested messages before it that are gone.
+  void BeginAfterGap(ReplayBeginning beginning, Offset from);
+  // Retention may already have removed the message at `from`.
   void BeginAt(Offset from);
   void OnRead(const ReadAnswer& answer);
   // True until the first message of a request for whatever the log has. This node's floor can be
@@ -109,18 +110,18 @@ class History {
   bool StartsAtAnyFloor() const;
   void Take(const Ref<const RecordBatch>& chunk);
   void TakeValues(const RecordBatch& chunk, std::span<const Offset> offsets);
-  // Passes on the requested messages of it.
+  // Passes on the chunk's requested messages.
   void Select(const RecordBatch& chunk, std::span<const Offset> offsets);
   void Count(uint64_t messages, uint64_t bytes);
   bool reads_values() const { return request_.start.at == ReplayStart::At::kState; }
-  // False: the reader has lost its permission, and the history has ended.
+  // Returns false if the history has ended. Ends it if the reader has lost its login or permission.
   bool MayGoOn();
   void Finish();
   // Reports damage that was skipped since the last message.
   void TellDamage();
   void TellLost(Offset through, Gap gap);
   void End(ErrorCode error);
-  // Runs `function` on the reactor, unless this History is gone by then.
+  // Wraps `function` to run on the reactor, unless this History is gone by then.
   template <class Function>
   auto AtHome(Function function);
 
@@ -132,22 +133,22 @@ class History {
   Ref<const ReplayTopic> topic_;
   std::unique_ptr<FarReader> far_reader_;
   Offset next_ = 0;
-  // Everything before it was delivered, reported as removed, or not requested.
+  // Everything before this offset was delivered, reported as removed, or not requested.
   Offset told_ = 0;
-  // Where damage begins that was skipped up to `next_` and is not reported yet.
+  // The start of the damaged range, up to `next_`, that was skipped but not yet reported.
   std::optional<Offset> damaged_from_;
   Offset end_ = 0;
-  // Of the log, when it began.
+  // The head of the log when reading began.
   Offset head_ = 0;
-  // Chunks since the last selected message.
-  size_t fruitless_ = 0;
+  // The number of chunks since the last selected message.
+  size_t chunks_without_match_ = 0;
   uint64_t messages_left_ = 0;
   uint64_t bytes_left_ = 0;
   bool reading_ = true;
-  // Since the last successful read.
+  // True if a read or lookup has failed since the last successful read.
   bool has_failed_ = false;
   bool ended_ = false;
-  // Late answers of the log see by it that this object is gone.
+  // Late answers of the log hold a weak pointer to this, to detect that the object is gone.
   const std::shared_ptr<History*> self_ = std::make_shared<History*>(this);
 };
 

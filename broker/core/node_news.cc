@@ -9,7 +9,7 @@
 namespace belfry::core {
 namespace {
 
-// `waiting`: reactors, as bits.
+// `waiting` is a bit mask of reactors.
 void WakeSubscriptions(Node& node, uint64_t waiting) {
   if (Mutated(Mutant::kWaitersNotWoken)) return;
   for (; waiting != 0; waiting &= waiting - 1) {

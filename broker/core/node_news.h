@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// News from the cluster that concern all reactors of a node.
+// Broadcasts cluster events to all reactors of a node.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -12,18 +12,18 @@
 
 namespace belfry::core {
 
-// Every live peer knows this node's interest up to this version of the table. It may fall when a
-// peer appears: that is to be said before the peer's first resync is read, so that a subscription
-// is in it or waits. Wakes those who wait.
+// Records that every live peer knows this node's interest up to this version of the table, and
+// wakes the waiting subscriptions. The version may fall when a peer appears. Report that before the
+// peer's first resync is read, so that each subscription is either in the resync or waits.
 void SetKnownInterest(Node& node, uint64_t version);
-// The same for the Redis server from which this node relays. On reactor 0.
+// Like SetKnownInterest, for the Redis server from which this node relays. Call on reactor 0.
 void SetRelayedInterest(Node& node, uint64_t version);
-// A node that keeps logs is back, or sends what it commits, or may not: readers on all reactors
-// look for what they have missed there.
+// Makes the readers on all reactors look for messages that they missed on a storage node. Call when
+// that node is back, or starts to send its commits, or may have failed to send some.
 void TellLogsBack(const Node& node, const std::string& node_id);
-// The node that keeps these logs is away: clients that read them, or may, get a notice.
+// Reports that a storage node is unavailable. Clients that read its logs, or may, get a notice.
 void TellLogsAway(const Node& node, const std::string& node_id);
-// The nodes that serve clients have changed. Every connected session is notified.
+// Notifies every connected session that the set of nodes that serve clients has changed.
 void TellEndpointsChanged(const Node& node);
 
 }  // namespace belfry::core

@@ -6,7 +6,7 @@
 namespace belfry::rights {
 namespace {
 
-// All that `layer` permits of what `pattern` matches is less than that.
+// Returns true if every allow rule of `layer` that overlaps `pattern` is strictly narrower than it.
 bool Narrows(const Grants& layer, Right right, const TopicPattern& pattern) {
   bool narrows = true;
   layer.ForEach(right, [&](Grants::Effect effect, const Grants::Rule& rule) {

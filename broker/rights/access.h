@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What one user may do. A token that brings rights of its own narrows those of its issuer, so all
-// layers have to permit a thing. The rights of everybody may be added to these.
+// The permissions of one user. A token with permissions of its own narrows those of its issuer, so
+// every layer must permit an action. The permissions of anonymous clients (`everybody`) may be
+// added.
 //
 // Threads: Immutable.
 #pragma once
@@ -20,17 +21,17 @@ class Access {
  public:
   using Layers = std::vector<std::shared_ptr<const Grants>>;
 
-  // Without layers it permits nothing.
+  // An Access without layers permits nothing of its own.
   Access(std::string user, Layers layers, const config::UserLimits& limits = {},
          std::shared_ptr<const Access> everybody = nullptr)
       : user_(std::move(user)),
         layers_(std::move(layers)),
         limits_(limits),
         everybody_(std::move(everybody)) {}
-  // On a node without users.
+  // Returns the unrestricted access that applies on a node without users.
   static std::shared_ptr<const Access> Everything(std::string user);
 
-  // Empty: it has not logged in.
+  // Empty if the client has not logged in.
   const std::string& user() const { return user_; }
   const Layers& layers() const { return layers_; }
   const config::UserLimits& limits() const { return limits_; }
@@ -42,11 +43,12 @@ class Access {
   // rooms.> from the issuer and rooms.1 from the token, it is rooms.1 alone.
   struct Rule {
     Grants::Effect effect;
-    // Lives as long as the layers.
+    // Valid as long as the layers live.
     const Grants::Rule* rule;
   };
   std::vector<Rule> RulesFor(Right right) const;
-  // Something is permitted.
+  // Returns true if the user has an allow rule for `right` in every layer, or as `everybody`, or
+  // may do everything.
   bool Has(Right right) const;
   bool HasUpstream() const;
 
@@ -54,7 +56,7 @@ class Access {
   std::string user_;
   Layers layers_;
   config::UserLimits limits_;
-  // The rights of everybody, if the user has them too; otherwise null.
+  // The permissions of anonymous clients, if the user has them too; otherwise null.
   std::shared_ptr<const Access> everybody_;
   bool everything_ = false;
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How a missing permission is reported. The text is the same whether or not there is such a topic.
+// Reports a missing permission. The text does not reveal whether the topic exists.
 //
 // Threads: as the guard.
 #pragma once
@@ -13,10 +13,10 @@
 
 namespace belfry::rights {
 
-// "chat may not publish orders.eu"
+// Returns a text such as "chat may not publish orders.eu".
 std::string DeniedText(std::string_view user, Right right, std::string_view topic);
 
-// Code: PERMISSION_DENIED.
+// Both return PERMISSION_DENIED if the guard refuses.
 [[nodiscard]] Status Ask(Guard& guard, Right right, FilterView what);
 [[nodiscard]] Status AskAny(Guard& guard, Right right);
 

@@ -7,7 +7,7 @@
 namespace belfry::rights {
 
 void Grants::Add(Right right, Effect effect, TopicPattern pattern, std::string from) {
-  OfRight& rules = rules_[static_cast<size_t>(right)];
+  RuleSet& rules = rules_[static_cast<size_t>(right)];
   (effect == Effect::kAllow ? rules.allow : rules.deny).Add({std::move(pattern), std::move(from)});
 }
 
@@ -24,7 +24,7 @@ void Grants::Rules::Add(Rule rule) {
 
 const Grants::Rule* Grants::Rules::FirstFor(FilterView what,
                                             bool (TopicPattern::*matches)(FilterView) const) const {
-  // Hidden topics count by other names.
+  // Hidden topics are matched under other names, so they bypass the index.
   if (is_indexed && what.kind == FilterKind::kLiteral && !IsHidden(what.text)) {
     size_t first = all.size();
     places.Match(what.text, [&](size_t place) { first = std::min(first, place); });
@@ -36,7 +36,7 @@ const Grants::Rule* Grants::Rules::FirstFor(FilterView what,
 }
 
 Decision Grants::Decide(Right right, FilterView what) const {
-  const OfRight& rules = Of(right);
+  const RuleSet& rules = Of(right);
   if (const Rule* const rule = rules.deny.FirstFor(what, &TopicPattern::Meets)) {
     return {false, rule->pattern.text(), rule->from};
   }

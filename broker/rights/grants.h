@@ -21,12 +21,12 @@
 
 namespace belfry::rights {
 
-// Whether, and by which rule.
+// Whether an action is allowed, and by which rule.
 struct Decision {
   bool allowed = false;
-  // The pattern of the rule that decides; empty: no rule permits it.
+  // The pattern of the deciding rule. Empty if no rule applies, which denies the action.
   std::string_view pattern{};
-  // Where the rule stands: "user chat", "group gateways".
+  // Where the rule is defined, such as "user chat" or "group gateways".
   std::string_view from{};
 };
 
@@ -37,10 +37,10 @@ class Grants {
   void Add(Right right, Effect effect, TopicPattern pattern, std::string from);
 
   Decision Decide(Right right, FilterView what) const;
-  // Something is permitted.
+  // Returns true if `right` has any allow rule.
   bool Has(Right right) const { return !Of(right).allow.all.empty(); }
 
-  // The commands of Redis clients that another Redis does.
+  // Permits the commands of Redis clients that are forwarded to the upstream Redis server.
   void AllowUpstream() { upstream_ = true; }
   bool upstream() const { return upstream_; }
 
@@ -48,7 +48,7 @@ class Grants {
     TopicPattern pattern;
     std::string from;
   };
-  // visit(Effect, const Rule&)
+  // Calls visit(Effect, const Rule&) for each rule of `right`, allow rules first.
   template <class Visit>
   void ForEach(Right right, const Visit& visit) const {
     for (const Rule& rule : Of(right).allow.all) visit(Effect::kAllow, rule);
@@ -56,24 +56,26 @@ class Grants {
   }
 
  private:
-  // With the first rule for each pattern by its place, so that a topic finds its rules at once.
+  // A list of rules. `places` maps each pattern to the index of its first rule, so that a lookup by
+  // topic needs no scan.
   struct Rules {
     std::vector<Rule> all;
     FilterIndex<size_t> places;
-    // False: some rule is not among the places.
+    // False if some rule is missing from `places`.
     bool is_indexed = true;
 
     void Add(Rule rule);
-    // The first that `matches` finds true; of a topic, the first that matches it. Null: none.
+    // Returns the first rule for which `matches` holds (for a topic, the first rule that matches
+    // it), or null.
     const Rule* FirstFor(FilterView what, bool (TopicPattern::*matches)(FilterView) const) const;
   };
-  struct OfRight {
+  struct RuleSet {
     Rules allow;
     Rules deny;
   };
-  const OfRight& Of(Right right) const { return rules_[static_cast<size_t>(right)]; }
+  const RuleSet& Of(Right right) const { return rules_[static_cast<size_t>(right)]; }
 
-  std::array<OfRight, kRights> rules_;
+  std::array<RuleSet, kRights> rules_;
   bool upstream_ = false;
 };
 

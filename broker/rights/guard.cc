@@ -12,7 +12,7 @@ Guard::Guard(std::shared_ptr<const Login> login) : login_(std::move(login)) {
 }
 
 void Guard::Refresh() {
-  // Before the rights themselves: then the next question finds a change that comes in between.
+  // Read the version before the permissions, so that the next check sees a concurrent change.
   version_ = login_->users().version();
   access_ = login_->Current();
   const config::UserLimits& limits = access_->limits();

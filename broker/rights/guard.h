@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Asked before everything that a client wants to do: whether it may. Each session and each call has
-// its own, which remembers the answers for topics that are published to again and again.
+// Authorizes every action of a client. Each session and each call has its own guard, which caches
+// the topics that the client may publish to.
 //
 // Threads: Confined to the reactor of its session or call.
 #pragma once
@@ -21,15 +21,15 @@ namespace belfry::rights {
 
 class Guard {
  public:
-  // Permits everything, for what is no client's.
+  // Permits everything. For work that no client has requested.
   Guard() = default;
   explicit Guard(std::shared_ptr<const Login> login);
 
-  // What is refused is reported to the observer of the users in force.
+  // Reports each refusal to the observer of UsersInForce.
   [[nodiscard]] bool Authorize(Right right, FilterView what) {
     return PermitsEverything() || Decide(right, what);
   }
-  // `hash`: TopicHash(topic), which publishing needs anyway.
+  // `hash` is TopicHash(topic), which publishing needs anyway.
   [[nodiscard]] bool AuthorizePublish(std::string_view topic, uint64_t hash) {
     if (PermitsEverything()) return true;
     return permitted_.find(topic, hash) != permitted_.end() || DecidePublish(topic);
@@ -37,32 +37,33 @@ class Guard {
   [[nodiscard]] bool AuthorizePublish(std::string_view topic) {
     return AuthorizePublish(topic, TopicHash(topic));
   }
-  // The same without a report, for lists that leave out what the client may not see.
+  // Like Authorize, but reports no refusal. For lists that omit what the client may not see.
   [[nodiscard]] bool Shows(Right right, FilterView what);
-  // Of what the user may send in a second. False: it has sent all of it, which is reported.
+  // Charges one message to the user's rate limits. Returns false, and reports it, if the message
+  // would exceed a limit.
   [[nodiscard]] bool TakeRate(size_t bytes, const Clock& clock) {
     return usage_ == nullptr || TakeRate(bytes, clock.Now());
   }
-  // For what is about no topic.
+  // Both check permissions that concern no particular topic.
   [[nodiscard]] bool Has(Right right);
   [[nodiscard]] bool HasUpstream();
 
-  // The client was a user of this node, and is none any more.
+  // Returns true if the login matches no user of this node, for example after a reload.
   bool nobody() const { return login_ != nullptr && access_->nobody(); }
-  // Its token has ended.
+  // Returns true if the login's token has expired.
   bool Ended(const Clock& clock) const { return login_ != nullptr && login_->Ended(clock); }
 
-  // The rights may be others than when this was called last.
+  // Returns true if the permissions may have changed since the last call.
   [[nodiscard]] bool TakeChange();
   const std::shared_ptr<const Login>& login() const { return login_; }
-  // Of the last question. Null: everything is permitted to everybody.
+  // Returns the permissions as of the last check. Null without a login, which permits everything.
   const Access* access() const { return access_.get(); }
 
  private:
-  // With more topics, all are asked about again.
+  // The capacity of `permitted_`, which is cleared when it is full.
   static constexpr size_t kRememberedMax = 4'096;
 
-  // With the rights that are in force by now.
+  // Refreshes the permissions first if the users have changed.
   bool PermitsEverything() {
     if (login_ == nullptr) return true;
     if (login_->users().version() != version_) Refresh();
@@ -75,11 +76,11 @@ class Guard {
 
   std::shared_ptr<const Login> login_;
   std::shared_ptr<const Access> access_;
-  // Null: the user may send as much as it likes.
+  // Null if the user has no rate limit.
   std::shared_ptr<Usage> usage_;
   uint64_t version_ = 0;
   uint64_t taken_version_ = 0;
-  // Topics that it may publish to. Others are asked about each time, because each refusal is
+  // Caches the topics that the client may publish to. Refusals are not cached, because each is
   // reported.
   TopicSet permitted_;
 };

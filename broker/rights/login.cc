@@ -15,7 +15,7 @@ std::shared_ptr<const Users> UsersInForce::Get() const {
 }
 
 std::shared_ptr<const Access> Login::Current() const {
-  // The version first: what is newer is found the next time.
+  // Read the version first, so that the next call sees a concurrent change.
   const uint64_t version = users_.version();
   {
     const MutexLock lock(mutex_);

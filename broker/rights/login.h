@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who a client is, for as long as it is connected, and what it may do at the moment: a reload may
-// change that.
+// A client's identity, which is fixed for the connection, and its current permissions, which a
+// reload may change.
 //
 //     Identity ─▶ Login ─▶ UsersInForce ─▶ Users ─▶ Access      (asked by Guard)
 //
@@ -26,12 +26,12 @@ namespace belfry::rights {
 
 class Login;
 
-// Learns of everything that was refused.
+// Is notified of every refusal.
 class RefusalObserver {
  public:
   virtual void OnRefused(const Login& login, std::string_view user, Right right, FilterView what,
                          const Decision& decision) = 0;
-  // The user has reached this limit, and wanted more.
+  // Called when a request would exceed the user's `limit`, whose value is `most`.
   virtual void OnLimited(std::string_view user, Limit limit, uint64_t most) = 0;
 
  protected:
@@ -44,7 +44,7 @@ class UsersInForce {
 
   void Set(std::shared_ptr<const Users> users);
   std::shared_ptr<const Users> Get() const;
-  // Another one after each Set.
+  // Increases with each Set.
   uint64_t version() const { return version_.load(std::memory_order_acquire); }
   RefusalObserver* observer() const { return observer_; }
   UsageTable& usage() const { return usage_; }
@@ -64,22 +64,22 @@ class Login {
 
   const Identity& identity() const { return identity_; }
   const UsersInForce& users() const { return users_; }
-  // Its token has ended.
+  // Returns true if the token has expired.
   bool Ended(const Clock& clock) const {
     return identity_.expires_unix_us != 0 && identity_.expires_unix_us <= clock.WallUnixMicros();
   }
-  // Never null: who is nobody any more may do nothing.
+  // Returns the current permissions, never null. An identity that matches no user may do nothing.
   std::shared_ptr<const Access> Current() const;
-  // Of the user that it is now. Null: it may do everything, or nothing.
+  // Returns the usage of the current user, or null if the client may do everything or nothing.
   std::shared_ptr<Usage> CurrentUsage() const;
-  // To the observer: this user wanted more than it may have.
+  // Tells the observer that the user has hit a limit.
   void ReportLimited(std::string_view user, Limit limit, uint64_t most) const;
 
  private:
   const UsersInForce& users_;
   const Identity identity_;
-  // What Current found last, and in which version: the rules of an issuer are made for each of its
-  // users.
+  // Caches the result of Current and its version, because an issuer's rules are built for each of
+  // its users.
   mutable Mutex mutex_;
   mutable uint64_t version_ BELFRY_GUARDED_BY(mutex_) = 0;
   mutable std::shared_ptr<const Access> access_ BELFRY_GUARDED_BY(mutex_);

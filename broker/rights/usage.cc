@@ -11,8 +11,8 @@ namespace {
 
 constexpr int64_t kSecond = std::chrono::nanoseconds(std::chrono::seconds(1)).count();
 
-// In which so much is regained.
-int64_t TimeFor(uint64_t amount, uint64_t per_second) {
+// Returns the nanoseconds in which the bucket refills by `amount`.
+int64_t RefillNanos(uint64_t amount, uint64_t per_second) {
   return static_cast<int64_t>(static_cast<double>(amount) * kSecond /
                               static_cast<double>(per_second));
 }
@@ -23,29 +23,29 @@ bool Rate::Take(uint64_t amount, uint64_t per_second, Instant now) {
   const int64_t at = now.time_since_epoch().count();
   if (per_second_.load(std::memory_order_relaxed) != per_second) {
     per_second_.store(per_second, std::memory_order_relaxed);
-    whole_at_.store(0, std::memory_order_relaxed);
+    refilled_at_.store(0, std::memory_order_relaxed);
   }
-  const int64_t takes = TimeFor(amount, per_second);
-  int64_t whole_at = whole_at_.load(std::memory_order_relaxed);
+  const int64_t takes = RefillNanos(amount, per_second);
+  int64_t refilled_at = refilled_at_.load(std::memory_order_relaxed);
   int64_t next = 0;
   do {
-    next = std::max(whole_at, at) + takes;
-    if (next - at > kSecond && whole_at > at) return false;
-  } while (!whole_at_.compare_exchange_weak(whole_at, next, std::memory_order_relaxed));
+    next = std::max(refilled_at, at) + takes;
+    if (next - at > kSecond && refilled_at > at) return false;
+  } while (!refilled_at_.compare_exchange_weak(refilled_at, next, std::memory_order_relaxed));
   return true;
 }
 
 void Rate::Return(uint64_t amount, uint64_t per_second) {
-  whole_at_.fetch_sub(TimeFor(amount, per_second), std::memory_order_relaxed);
+  refilled_at_.fetch_sub(RefillNanos(amount, per_second), std::memory_order_relaxed);
 }
 
 std::shared_ptr<Usage> UsageTable::Of(std::string_view user) {
   const MutexLock lock(mutex_);
   if (const auto found = users_.find(user); found != users_.end()) return found->second;
-  if (users_.size() >= forget_at_) {
-    // Users of issuers come and go. What those sent a moment ago is forgotten, too.
+  if (users_.size() >= prune_threshold_) {
+    // Users of issuers come and go, so drop the unreferenced entries. Their rate limits reset.
     absl::erase_if(users_, [](const auto& entry) { return entry.second.use_count() == 1; });
-    forget_at_ = std::max(kForgetFrom, 2 * users_.size());
+    prune_threshold_ = std::max(kPruneThresholdMin, 2 * users_.size());
   }
   return users_.emplace(user, std::make_shared<Usage>()).first->second;
 }
@@ -59,7 +59,7 @@ void Share::Follow(const std::shared_ptr<const Login>& login) {
 }
 
 void Share::Add(const std::shared_ptr<const Login>& login) {
-  // A reload may have made somebody else of the client.
+  // A reload may have mapped the client to another user.
   Follow(login);
   ++count_;
   if (usage_ != nullptr) ++counter();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What each user has open and sends on this node, over all its connections, and whether that is
-// within the limits of its table.
+// Tracks each user's connections, subscriptions and publish rates on this node, over all its
+// connections, and enforces the user's configured limits.
 //
 // Threads: Thread-safe, but for a Share, which is confined to its reactor.
 #pragma once
@@ -28,23 +28,23 @@ enum class Limit : uint8_t { kConnections, kSubscriptions, kPublishes, kBytes };
 inline constexpr std::array<std::string_view, 4> kLimitNames = {
     "connections", "subscriptions", "publishes_per_second", "bytes_per_second"};
 
-// So much in a second, and up to a second's worth of it at once.
+// A token bucket that refills at `per_second`, and holds one second's worth of tokens.
 class Rate {
  public:
-  // False: that is more than is left. What is larger than a second's worth passes when all of it is
-  // left.
+  // Returns false if fewer than `amount` tokens are left. An amount above the capacity passes when
+  // the bucket is full.
   [[nodiscard]] bool Take(uint64_t amount, uint64_t per_second, Instant now);
-  // It was taken, and is not used.
+  // Refunds tokens that were taken but not used.
   void Return(uint64_t amount, uint64_t per_second);
 
  private:
-  // Of what was taken last. A new one begins with all of it left.
+  // The rate of the last Take. A new rate starts with a full bucket.
   std::atomic<uint64_t> per_second_{0};
-  // When all of it will be left again, in nanoseconds of the clock.
-  std::atomic<int64_t> whole_at_{0};
+  // When the bucket will be full again, in nanoseconds of the clock.
+  std::atomic<int64_t> refilled_at_{0};
 };
 
-// Of one user.
+// The usage of one user.
 struct Usage {
   std::atomic<uint64_t> connections{0};
   std::atomic<uint64_t> subscriptions{0};
@@ -57,15 +57,15 @@ class UsageTable {
   std::shared_ptr<Usage> Of(std::string_view user);
 
  private:
-  static constexpr size_t kForgetFrom = 1024;
+  static constexpr size_t kPruneThresholdMin = 1024;
 
   Mutex mutex_;
   TopicMap<std::shared_ptr<Usage>> users_ BELFRY_GUARDED_BY(mutex_);
-  size_t forget_at_ BELFRY_GUARDED_BY(mutex_) = kForgetFrom;
+  size_t prune_threshold_ BELFRY_GUARDED_BY(mutex_) = kPruneThresholdMin;
 };
 
-// The connections or subscriptions that one session or connection has, counted for its user until
-// they end or this does.
+// The connections or subscriptions of one session or connection. They count toward the user's limit
+// until they are returned or this object is destroyed.
 class Share {
  public:
   explicit Share(Limit limit) : limit_(limit) {}
@@ -73,11 +73,11 @@ class Share {
   Share(const Share&) = delete;
   Share& operator=(const Share&) = delete;
 
-  // Counts them for this user from now on. A login of null has no limits.
+  // Transfers the count to the login's current user. A null login has no limits.
   void Follow(const std::shared_ptr<const Login>& login);
-  // One more, for this user.
+  // Counts one more for the login's user, regardless of the limit.
   void Add(const std::shared_ptr<const Login>& login);
-  // The same, unless the user has as many as it may: then false, which is reported.
+  // Like Add, but returns false, and reports it, if the user is at its limit.
   [[nodiscard]] bool TryAdd(const std::shared_ptr<const Login>& login);
   bool empty() const { return count_ == 0; }
   void Return() { Return(1); }
@@ -91,7 +91,7 @@ class Share {
 
   const Limit limit_;
   uint64_t count_ = 0;
-  // Of the user for whom they are counted. Null: for nobody.
+  // The usage that `count_` is charged to, or null.
   std::shared_ptr<Usage> usage_;
 };
 

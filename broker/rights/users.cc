@@ -13,7 +13,7 @@
 namespace belfry::rights {
 namespace {
 
-// False: a rule cannot take the user's name.
+// Returns false if the user's name cannot be substituted into a rule.
 bool AddTo(Grants& grants, Grants::Effect effect, const config::GrantsConfig::Lists& lists,
            std::string_view user, const std::string& from) {
   for (size_t right = 0; right < kRights; ++right) {
@@ -32,7 +32,7 @@ bool AddTo(Grants& grants, const config::GrantsConfig& config, std::string_view 
          AddTo(grants, Grants::Effect::kDeny, config.deny, user, from);
 }
 
-// For each limit that `own` has not, the highest of the groups'.
+// Sets each limit that `own` lacks to the highest limit among the roles in `groups`.
 void TakeFrom(const std::vector<std::string>& groups,
               const TopicMap<const config::GroupConfig*, std::string_view>& all,
               config::UserLimits& own) {
@@ -58,7 +58,7 @@ Users::Users(const config::Config& config, bool anonymous) : anonymous_(anonymou
       sound = AddTo(*grants, groups.at(group)->grants, user.name, fmt::format("group {}", group)) &&
               sound;
     }
-    // The configuration was checked with their names.
+    // The configuration's rules were already validated with each user's name.
     BELFRY_CHECK(sound);
     config::UserLimits limits = user.grants.limits;
     TakeFrom(user.groups, groups, limits);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The users of this node and what each may do, as the configuration has them.
+// The configured users of this node, and their permissions.
 //
 // Threads: Immutable.
 #pragma once
@@ -18,64 +18,64 @@
 
 namespace belfry::rights {
 
-// Stands for clients that do not log in, unless it has a password.
+// The user of clients that do not log in, unless this user has a password.
 inline constexpr std::string_view kDefaultUser = "default";
 
-// What a client has shown who it is by.
+// How a client has authenticated.
 enum class Proof : uint8_t { kNone, kCertificate, kPassword, kToken };
 
 struct Identity {
   Proof proof = Proof::kNone;
-  // By password or token; empty: by certificate, or not at all.
+  // The user named by a password login or a token. Empty for a certificate or an anonymous client.
   std::string user{};
-  // Who says so by a signed token; empty: this node knows the user itself.
+  // The issuer of the signed token. Empty if this node knows the user itself.
   std::string issuer{};
-  // What that token permits, within the rights of its issuer. Null: all of them.
+  // The token's permissions, within those of its issuer. Null grants all of the issuer's.
   std::shared_ptr<const Grants> claims{};
-  // The same with a glob for each URL pattern, which permits more: for subscriptions whose messages
-  // are then checked one by one. Null: the token has no such pattern.
+  // Like `claims`, with a broader glob for each URL pattern. For subscriptions whose messages are
+  // then checked one by one. Null if the token has no URL pattern.
   std::shared_ptr<const Grants> broad_claims{};
-  // The user also has the rights of everybody: tokens of Mercure name only what is permitted
-  // beyond those.
+  // True if the user also has the permissions of anonymous clients. Mercure tokens name only the
+  // additional permissions.
   bool as_everybody = false;
-  // What others see of the user in channels of Mercure: a Redis pattern of topics, and JSON. The
-  // first that matches counts.
+  // What others see of the user in Mercure channels: pairs of a Redis topic pattern and JSON. The
+  // first match applies.
   std::vector<std::pair<std::string, std::string>> payloads{};
-  // The name in its certificate; empty: it has shown none.
+  // The name in the client's certificate. Empty if the client has presented none.
   std::string certificate{};
-  // When its token ends; 0: never.
+  // When the token expires. 0 means never.
   int64_t expires_unix_us = 0;
-  // Not null: it is no user of the configuration, and has these permissions on any node.
+  // If set, the client is not a configured user, and has these permissions on any node.
   std::shared_ptr<const Access> access{};
 };
 
 class Users {
  public:
-  // Nobody has to log in.
+  // Without users, no client has to log in.
   Users() = default;
-  // `anonymous`: clients that do not log in are the default user, if there is one.
+  // With `anonymous`, clients that do not log in are the default user, if there is one.
   Users(const config::Config& config, bool anonymous);
 
-  // Otherwise everybody may do everything.
+  // Returns false if there are no users or issuers, in which case every client may do everything.
   bool any() const { return !users_.empty() || !issuers_.empty(); }
-  // Null: it is nobody here.
+  // Returns null if the identity matches no user.
   std::shared_ptr<const Access> Of(const Identity& identity) const;
   std::shared_ptr<const Access> Find(std::string_view user) const;
 
  private:
   TopicMap<std::shared_ptr<const Access>> users_;
-  // To their users.
+  // Maps certificate names to user names.
   TopicMap<std::string> certificates_;
-  // For users who are not known before they come.
+  // A token issuer, whose users are not known until they connect.
   struct Issuer {
-    // With where they stand.
+    // Each set of rules, with the name of the place that defines it.
     std::vector<std::pair<std::string, config::GrantsConfig>> rules;
     config::UserLimits limits;
-    // The rights of each user; null if they depend on the user's name.
+    // The permissions of all the issuer's users. Null if they depend on the user's name.
     std::shared_ptr<const Grants> common;
   };
   std::shared_ptr<const Access> OfIssuer(const Identity& identity) const;
-  // Null: a rule cannot take the user's name.
+  // Returns null if the user's name cannot be substituted into a rule.
   static std::shared_ptr<const Grants> GrantsFor(std::string_view user, const Issuer& issuer);
 
   TopicMap<Issuer> issuers_;

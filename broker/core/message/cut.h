@@ -15,8 +15,8 @@ namespace belfry::core {
 
 using Cut = uint64_t;
 
-// Only rises. A node raises it to each number that a peer sends, so that an effect never has a
-// lower stamp than its cause.
+// A monotonic counter. A node raises it to each number that a peer sends, so that an effect never
+// has a lower stamp than its cause.
 class CutNumber {
  public:
   Cut Get() const { return number_.load(); }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How long messages take from their arrival at this node to the write of their last delivery. Few
-// are timed, so that it costs the others nothing:
+// Measures the latency from a message's arrival at this node to the write of its last delivery.
+// Only a sample is timed, so the other messages pay nothing:
 //
 //     arrival ──▶ DeliverySampler: this one? ──▶ a DeliveryTimer travels with the message
 //                 each delivery notes when it was written
 //                 the message goes ──▶ the last of these times is counted in DeliveryDelays
 //
-// Messages that nobody was sent are not counted.
+// Messages that were delivered to nobody are not counted.
 //
 // Threads: DeliveryDelays and DeliveryTimer are Thread-safe, a DeliverySampler is Confined to its
 // reactor. Ownership: clock and delays outlive the messages.
@@ -38,7 +38,8 @@ class DeliveryDelays {
 
   void Note(Duration delay);
 
-  // Up to each bound, and above the last; each message is in one of them.
+  // Returns the histogram: one bucket per bound, and one above the last. The buckets are not
+  // cumulative.
   std::array<uint64_t, kBounds.size() + 1> counts() const;
   Duration sum() const { return Duration(sum_.load(std::memory_order_relaxed)); }
 
@@ -70,7 +71,8 @@ class DeliverySampler {
  public:
   DeliverySampler(DeliveryDelays& delays, const Clock& clock) : delays_(delays), clock_(clock) {}
 
-  // For a message that arrives now, by the wall clock. Null: it is not timed.
+  // Returns a timer for a message that arrives at wall-clock time `unix_us`, or null if the message
+  // is not sampled.
   Ref<const DeliveryTimer> Next(int64_t unix_us) {
     const int64_t slot = unix_us / kSlotMicros;
     if (slot == last_slot_) return {};
@@ -79,7 +81,7 @@ class DeliverySampler {
   }
 
  private:
-  // One message in each is timed.
+  // One message per slot is timed.
   static constexpr int64_t kSlotMicros = 10'000;
 
   DeliveryDelays& delays_;

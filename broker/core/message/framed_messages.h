@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Messages as a belfry.v1.Deliver repeats them: the form in which several of them are kept in one
-// piece, so that they go to the wire as they are.
+// The encoding of the repeated messages in a belfry.v1.Deliver. Several messages are kept
+// contiguously in this form, so that they go to the wire unchanged.
 //
 //     (0x12 varint(size) message)*        0x12: field 2, length-delimited
 //
@@ -17,8 +17,8 @@ namespace belfry::core {
 
 inline constexpr uint32_t kMessagesField = 2;
 
-// visit(std::string_view message) for each, in order, until it returns false. False: the bytes are
-// malformed there.
+// Calls visit(std::string_view message) for each message in order, until it returns false. Returns
+// false on reaching malformed bytes.
 template <class Visit>
 bool ForEachFramedRecord(std::string_view bytes, Visit&& visit) {
   wire::WireReader reader(bytes);

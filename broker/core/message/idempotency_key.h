@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An idempotency key as a log knows it (ADR 0043). The key travels beside its record and is never
+// An idempotency key as a log stores it (ADR 0043). The key travels beside its record and is never
 // part of the message.
 //
 // Threads: values and pure functions.
@@ -18,8 +18,8 @@ inline constexpr size_t kIdempotencyKeyBytesMax = 256;
 struct IdempotencyKey {
   using Name = std::array<char, 16>;
 
-  // A cryptographic hash, so that one user cannot suppress the messages of another. It is part of
-  // the stored format.
+  // Returns a cryptographic hash, so that one user cannot suppress the messages of another. The
+  // hash is part of the stored format.
   static Name NameOf(std::string_view user, std::string_view key);
 
   // The index in Append::records.
@@ -27,7 +27,7 @@ struct IdempotencyKey {
   Name name{};
 };
 
-// What a log has made of a message's idempotency key.
+// How a log has handled a message's idempotency key.
 enum class Idempotency : uint8_t {
   // The message has no key, or the key was ignored.
   kNone,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Travels among the records from several threads to several destinations, and reports when all its
-// copies have arrived. The records before it have arrived then, too.
+// A barrier that travels among the records from several threads to several destinations, and
+// reports when all its copies have arrived. All earlier records have then arrived, too.
 //
 // Threads: Thread-safe. `done` runs on the thread of the last Arrive.
 #pragma once

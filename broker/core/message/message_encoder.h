@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// belfry.v1.Message as a publish becomes it: with the broker's time, and the publisher that it has
-// authenticated, so that a client can forge neither.
+// Encodes a publish as a belfry.v1.Message. Adds the broker's time and the authenticated publisher,
+// so that a client can forge neither.
 //
 // Threads: a value. Ownership: views of the publish, which outlives it.
 #pragma once
@@ -20,7 +20,7 @@ class MessageEncoder {
                  std::string_view publisher);
 
   size_t size() const { return size_; }
-  // Where topic and key stand in what was written.
+  // The offsets of the topic and the key in the encoded message.
   struct Offsets {
     size_t topic = 0;
     size_t key = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The place of a message in its log as one word, as the client libraries write it.
+// Formats and parses message ids: a message's log position as one word, as the client libraries
+// write it.
 //
 // Threads: pure functions.
 #pragma once

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What lanes queue and frames of messages are made of: one record, or a group of them. As wide as
-// a pointer, whose lowest bit says which.
+// One record or a group of records: the unit that lanes queue and that message frames are built
+// from. A parcel is a tagged pointer, whose lowest bit marks a group.
 //
-// Threads: as what it holds. Ownership: one reference.
+// Threads: as for the record or group that it holds. Ownership: one reference.
 #pragma once
 
 #include <cstddef>
@@ -45,19 +45,19 @@ class Parcel {
     return *reinterpret_cast<const RecordGroup*>(held_ & ~kGroup);
   }
 
-  // Of one topic, all of them.
+  // All messages of a parcel have the same topic.
   std::string_view topic() const { return is_group() ? group().topic() : record().topic(); }
   size_t messages() const { return is_group() ? group().size() : 1; }
   size_t memory_bytes() const {
     return is_group() ? group().memory_bytes() : record().memory_bytes();
   }
-  // Null: its deliveries are not timed.
+  // Returns null if the parcel's deliveries are not timed.
   const DeliveryTimer* timer() const { return is_group() ? group().timer() : record().timer(); }
-  // The same messages, not equal ones.
+  // Compares identity, not content.
   bool operator==(const Parcel& other) const = default;
-  // Keeps the bytes of its messages alive.
+  // Returns a reference that keeps the messages' bytes alive.
   Ref<const RefCounted> share() const { return Ref<const RefCounted>::Share(owner()); }
-  // What it takes in a frame.
+  // Returns the parcel's size in a frame.
   size_t framed_bytes() const {
     return is_group() ? group().framed().size()
                       : wire::BytesFieldSize(kMessagesField, record().bytes().size());
@@ -74,7 +74,7 @@ class Parcel {
   uintptr_t held_ = 0;
 };
 
-// visit(std::string_view message) for each as it is encoded.
+// Calls visit(std::string_view message) for each encoded message.
 template <class Visit>
 void ForEachMessage(const Parcel& parcel, Visit&& visit) {
   if (!parcel.is_group()) return visit(parcel.record().bytes());
@@ -84,7 +84,7 @@ void ForEachMessage(const Parcel& parcel, Visit&& visit) {
   });
 }
 
-// visit(const Record&) for each: groups are taken apart for it.
+// Calls visit(const Record&) for each record. Splits groups into records.
 template <class Visit>
 void ForEachRecord(std::span<const Parcel> parcels, Visit&& visit) {
   for (const Parcel& parcel : parcels) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Gathers live messages of one topic, in order, into one parcel. One alone becomes a record, as it
-// would without this; from the second on they are encoded behind each other.
+// Gathers live messages of one topic, in order, into one parcel. A single message becomes a plain
+// record; two or more are encoded contiguously as a group.
 //
 // Threads: Confined to its reactor. Ownership: the budget outlives it, and what it makes.
 #pragma once
@@ -24,29 +24,29 @@ class ParcelBuilder {
   explicit ParcelBuilder(MemoryBudget& budget) : budget_(budget) {}
 
   bool empty() const { return size_ == 0; }
-  // Both return false if there is no room for it beside the others: take them first.
-  // Only the first is timed, for all.
+  // Both return false if the message does not fit into the current parcel; call Take first. The
+  // first message's timer stands for the whole parcel.
   [[nodiscard]] bool Add(const wire::PublishView& publish, const Record::Stamp& stamp);
   [[nodiscard]] bool Add(const Ref<const Record>& record);
-  // What has been gathered.
+  // Returns the gathered messages, and empties the builder.
   Parcel Take();
 
  private:
-  // Larger ones are not copied, and stay alone.
+  // Larger messages are not copied into a group.
   static constexpr size_t kMessageBytesMax = 4096;
-  // Few enough for a lane to lose them together.
+  // Small enough that a lane can drop a group as a whole.
   static constexpr size_t kMessagesMax = 256;
 
   bool Joins(size_t bytes) const;
-  // Room for one more of this size, behind those that are there.
+  // Appends room for one more message of this size, and returns its address.
   char* Extend(size_t bytes);
   char* Frame(size_t bytes);
 
   MemoryBudget& budget_;
   size_t size_ = 0;
-  // The first; it stands in buffer_, too, if there are more.
+  // The first message. Also copied into buffer_ if more follow.
   Ref<const Record> first_;
-  // As framed_messages.h. Made for the first group, and kept.
+  // Encoded as in framed_messages.h. Allocated for the first group, then reused.
   std::unique_ptr<char[]> buffer_;
   size_t framed_size_ = 0;
   size_t topic_offset_ = 0;

@@ -48,7 +48,7 @@ RecordGroup::Records* RecordGroup::TakeApart() const {
     return static_cast<bool>(made->back());
   });
   BELFRY_CHECK(well_formed && made->size() == size_);
-  // Another reactor may have been faster.
+  // Another reactor may have split the group first.
   Records* records = nullptr;
   const bool first =
       records_.compare_exchange_strong(records, made.get(), std::memory_order_acq_rel);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Live messages of one topic that follow each other, in one piece: routed, queued, sent, kept for a
-// resume and dropped as one thing, so that each of these costs once for all of them.
+// Consecutive live messages of one topic, stored contiguously. A group is routed, queued, sent,
+// retained for a resume and dropped as a unit, so each step is paid once for all its messages.
 //
 // Threads: Immutable once shared. Ownership: counted by Ref; one allocation holds the object and
 // its messages.
@@ -23,8 +23,8 @@ namespace belfry::core {
 
 class RecordGroup final : public RefCounted {
  public:
-  // `framed`: `size` messages, two or more, whose topic stands there at `topic_offset`. A budget is
-  // charged while the group lives, and outlives it. `timer`: as Record::Stamp's.
+  // `framed` holds `size` messages, at least two, and their topic at `topic_offset`. `budget`, if
+  // not null, is charged while the group lives, and outlives it. See Record::Stamp for `timer`.
   static Ref<const RecordGroup> Copy(std::string_view framed, size_t size, size_t topic_offset,
                                      size_t topic_size, MemoryBudget* budget,
                                      const DeliveryTimer* timer);
@@ -36,11 +36,11 @@ class RecordGroup final : public RefCounted {
     return {reinterpret_cast<const char*>(this + 1), framed_size_};
   }
   const DeliveryTimer* timer() const { return timer_.get(); }
-  // What the messages would cost as records.
+  // Returns what the messages would cost as separate records.
   size_t memory_bytes() const { return framed_size_ + size_ * sizeof(Record); }
 
-  // Each by itself, for those that cannot take them together. They are made when somebody asks for
-  // the first time, and shared.
+  // Returns the messages as separate records, for consumers that cannot take a group. The records
+  // are created on the first call, and shared.
   std::span<const Ref<const Record>> records() const;
 
   static void operator delete(void* memory) { ::operator delete(memory); }

@@ -18,15 +18,16 @@ namespace belfry::core {
 
 struct RoutedParcel {
   Parcel parcel;
-  // Of the interest table, when it was matched: subscriptions made since do not get it.
+  // The interest table's version at the time of the match. Later subscriptions do not get the
+  // parcel.
   uint64_t interest_version = 0;
-  // The cut number of the node that has routed it first.
+  // The cut number of the node that first routed the parcel.
   Cut cut = 0;
-  // Without a parcel, one of these stands in its place.
+  // If there is no parcel, one of these two is set instead.
   Ref<const PeerLoss> loss{};
   Ref<const Marker> marker{};
 
-  // For bounds of queues.
+  // Returns the count that applies to queue limits.
   size_t messages() const { return parcel ? parcel.messages() : 1; }
 };
 

@@ -15,7 +15,7 @@ bool IsRemoval(std::string_view payload, const wire::HeadersView& headers) {
 
 std::optional<int64_t> ParseSum(std::string_view payload) {
   int64_t number = 0;
-  // from_chars knows no plus sign.
+  // from_chars does not accept a plus sign.
   if (payload.starts_with('+') && !payload.starts_with("+-")) payload.remove_prefix(1);
   const char* const end = payload.data() + payload.size();
   const auto [rest, error] = std::from_chars(payload.data(), end, number);
@@ -53,7 +53,7 @@ std::optional<ValueChange> ValueChange::Of(const wire::HeadersView& headers) {
       change.if_absent = header.value == "absent";
       const bool any = header.value == "any";
       if (!change.if_absent && !any) change.if_value = ParseId(header.value);
-      // Two could not both hold.
+      // At most one condition is allowed.
       good = good && !has_condition && (change.if_absent || any || change.if_value);
       has_condition = true;
     } else if (header.key == kValueAddHeader) {
@@ -75,7 +75,7 @@ std::optional<ValueChange> ValueChange::Of(const wire::HeadersView& headers) {
       good = good && change.renews;
     }
   });
-  // A held value ends with its holders, not after a time.
+  // An ephemeral key ends with its holders, so it takes neither a TTL nor an addition.
   if (change.hold ? change.add || change.ttl != Duration(0) : change.lease) return std::nullopt;
   if (!good || (change.renews && !change.hold)) return std::nullopt;
   return change;

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a message asks of the value of its key, in headers, which every client can send:
-//     belfry-if: any       only if the topic keeps values, whatever this one is
+// The headers by which a message changes its key's entry. Every client can send them:
+//     belfry-if: any       only if the topic is a key-value store, whatever the entry is
 //     belfry-if: absent    only if the key has no value
 //     belfry-if: ID        only if the message with this id is still the value
 //     belfry-add: 5        adds to the value, a whole number; the sum becomes the payload
 //     belfry-ttl: 30s      removes the value after this time
-//     belfry-hold: 10s HOLDER   the value stays while a client subscribes to HOLDER, and so much
-//                               longer. With an empty payload: that client lets go of it
+//     belfry-hold: 10s HOLDER   keeps the entry while a client subscribes to HOLDER, and for this
+//                               time afterwards. An empty payload releases the hold
 //     belfry-lease: new    with belfry-hold: only if no other client has the key
 //     belfry-renew: ID     with belfry-hold: keeps the payload of the holder's write ID or later
 //
-// Threads: values. Errors: Of gives none for a header that says something else.
+// Threads: values. Errors: Of returns nullopt for an invalid header or combination.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@
 
 namespace belfry::core {
 
-// One header belfry-hold. The views are of that header.
+// One belfry-hold header. The views point into the header.
 struct Hold {
   static constexpr Duration kLeaveAfterMin = std::chrono::seconds(1);
   static constexpr Duration kLeaveAfterMax = std::chrono::hours(1);
@@ -41,19 +41,19 @@ struct Hold {
 
   static std::optional<Hold> Parse(std::string_view text);
 };
-// Those of a stored value.
+// Returns the holds of a stored entry.
 std::vector<Hold> HoldsOf(const wire::HeadersView& headers);
 
 struct ValueChange {
-  // A number of years that no clock gets to the end of.
+  // Ten years, far from any clock overflow.
   static constexpr Duration kTtlMax = std::chrono::hours(24 * 3650);
 
-  // There is a condition, be it "any".
+  // True if there is a belfry-if header, even "any".
   bool conditional = false;
   bool if_absent = false;
   std::optional<Position> if_value{};
   std::optional<int64_t> add{};
-  // 0: the value stays.
+  // 0 means that the entry does not expire.
   Duration ttl{0};
   std::optional<Hold> hold{};
   bool lease = false;
@@ -62,7 +62,7 @@ struct ValueChange {
   static std::optional<ValueChange> Of(const wire::HeadersView& headers);
 };
 
-// Whether a header of this name asks for something.
+// Returns true if this header name requests a ValueChange.
 inline bool ChangesValue(std::string_view header) {
   return header.starts_with("belfry-") &&
          (header == kValueIfHeader || header == kValueAddHeader || header == kValueTtlHeader ||
@@ -72,7 +72,7 @@ inline bool ChangesValue(std::string_view header) {
 // Whether this message to a key-value topic removes its key's entry, or a holder of it.
 bool IsRemoval(std::string_view payload, const wire::HeadersView& headers);
 
-// A whole number as a payload has it.
+// Parses a payload as an integer.
 std::optional<int64_t> ParseSum(std::string_view payload);
 
 }  // namespace belfry::core

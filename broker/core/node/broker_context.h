@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the parts of one reactor's broker share: which reactor of which node it is, the clock, the
-// limits, and the counters.
+// The state that the parts of one reactor's broker share: the reactor's id, the node, the clock,
+// the limits and the counters.
 //
 // Threads: Confined to its reactor, but for the counters, which any thread may read. Ownership: by
 // the broker; node and clock outlive it.
@@ -31,9 +31,9 @@ struct BrokerContext {
   const MemoryPools pools{node.memory.limit()};
   BrokerCounters counters{};
   DeliverySampler sampler{node.delivery_delays, clock};
-  // As of the last turn.
+  // The memory level as of the last turn.
   MemoryLevel memory_level = MemoryLevel::kCalm;
-  // Of IsInformed, until the turn ends.
+  // Caches the result of IsInformed until the turn ends.
   std::optional<bool> informed{};
 
   // See Node::informed_until.
@@ -42,7 +42,7 @@ struct BrokerContext {
     return *informed;
   }
   Instant now() const { return clock.Now(); }
-  // Runs the function on this reactor in a later turn, so that others have theirs in between.
+  // Runs `function` on this reactor in a later turn, so that other work can run first.
   void Later(std::function<void()> function) const {
     node.control(self, [function = std::move(function)](Broker&) { function(); });
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What one broker takes in and keeps, as configured.
+// The configured limits of one broker.
 //
 // Threads: a value.
 #pragma once
@@ -19,15 +19,15 @@ struct BrokerLimits {
   // Key and headers together. Receivers in other languages refuse messages over 4 MiB, so nothing
   // beside the payload may grow without bound either.
   size_t attributes_bytes_max = 32 << 10;
-  // Of one session.
+  // The maximum number of subscriptions per session.
   size_t subscriptions_max = 1'000'000;
-  // How long a session waits for its client to come back, and how much of what it sent it keeps for
-  // that.
+  // How long a session waits for its client to reconnect, and how many sent bytes it retains for
+  // the resume.
   Duration grace = std::chrono::seconds(30);
   size_t resume_window_bytes = 1 << 20;
-  // How many may wait on one reactor; beyond that the one that has waited longest ends.
+  // The maximum number of parked sessions per reactor. Beyond it, the longest-parked session ends.
   size_t parked_max = 10'000;
-  // Of the whole node: see TopicLedger.
+  // The maximum number of tracked topics on the whole node. See TopicLedger.
   size_t topics_max = 100'000;
 };
 

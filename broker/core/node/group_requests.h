@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Takes what clients publish to kGroupRequestsTopic. broker/groups implements it.
+// Receives the requests that clients publish to kGroupRequestsTopic. broker/groups implements it.
 //
 // Threads: Thread-safe; called on the publisher's reactor, and calls nothing there.
 #pragma once
@@ -16,11 +16,12 @@ namespace belfry::core {
 
 class GroupRequests {
  public:
-  // `guard`: null if the client may do everything. Only a request without a usable mailbox is
+  // `guard` is null if the client has all permissions. Only a request without a usable mailbox is
   // refused here; other refusals go to the mailbox.
   virtual ErrorCode Submit(std::string_view request, std::string_view user,
                            rights::Guard* guard) = 0;
-  // Requests wait while this node enables replay for the topics of groups, for the first group.
+  // Returns true while this node enables replay for the consumer group topics, which the first
+  // group triggers. Requests wait meanwhile.
   virtual bool is_setting_up() const = 0;
   // Prepares the groups on this node whose state topics are about to move. Calls `saved` when their
   // next nodes can continue them, or after half a second. Both functions run on another reactor.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the reactors of a node and its mesh share about sessions that move between nodes.
+// The state of session moves between nodes, shared by a node's reactors and its mesh.
 //
 // Threads: Thread-safe, but for `mover`, which is Confined to reactor 0.
 #pragma once
@@ -13,10 +13,10 @@
 
 namespace belfry::core {
 
-// The same numbers as in peer::v1::EndedMove.
+// The values match those of peer::v1::EndedMove.
 enum class MoveResult : uint8_t {
   kWhole,
-  // The client gets a gap, because:
+  // With the results from here to kLateSubscription, the client gets a gap.
   kNoTarget,
   kOldNode,
   kNodeUnreachable,
@@ -28,7 +28,7 @@ enum class MoveResult : uint8_t {
   // The session has ended by itself, or waits for another attempt. Not counted.
   kCancelled,
 };
-// For metrics, in that order.
+// The metric labels, in the order of MoveResult.
 inline constexpr std::array<std::string_view, 9> kMoveCauses = {
     "none",        "no_target", "old_node",    "node_unreachable", "limit",
     "slow_client", "loss",      "not_claimed", "late_subscription"};
@@ -50,14 +50,14 @@ struct SessionMoves {
     if (result != MoveResult::kCancelled) ++results.at(static_cast<size_t>(result));
   }
 
-  // Null: the node is in no cluster.
+  // Null if the node is not in a cluster.
   SessionMover* mover = nullptr;
-  // Another node is connected; and one takes clients.
+  // Whether any peer is connected, and whether any peer accepts clients.
   std::atomic<bool> has_peers{false};
   std::atomic<bool> has_targets{false};
   // Moves from this node that have not ended, or whose targets have not been told so.
   std::atomic<size_t> outgoing{0};
-  // Standby sessions, and those of them that are claimed and still hold their messages back.
+  // The number of standby sessions, and of claimed sessions that still hold their messages back.
   std::atomic<size_t> standbys{0};
   std::atomic<size_t> arriving{0};
   std::array<std::atomic<uint64_t>, kMoveCauses.size()> results{};

@@ -23,8 +23,8 @@ bool DecidesIdentity(const wire::HeaderView& header) {
   return IsOrigin(header) || header.key == kDeadGroupHeader;
 }
 
-// True: the headers are those of a restore, and are now in the order in which they are stored.
-bool TakeRestore(Headers headers) {
+// Returns true if the headers are those of a restore, and puts them into their stored order.
+bool NormalizeIfRestore(Headers headers) {
   const std::string_view end = headers.back().key;
   if (end == kValueTtlHeader || end == kRemovedHeader) headers = headers.first(headers.size() - 1);
   if (headers.size() < 2 || std::ranges::any_of(headers.first(headers.size() - 1), IsOrigin)) {
@@ -49,7 +49,8 @@ std::optional<StoredHeaders> HeadersToStore(const wire::PublishView& publish) {
   if (!is_affected) return std::nullopt;
   std::vector<wire::HeaderView> headers;
   publish.headers.ForEach([&](const wire::HeaderView& header) { headers.push_back(header); });
-  if (publish.ack < kAckOfRestore || !TakeRestore(headers)) std::erase_if(headers, DecidesIdentity);
+  if (publish.ack < kAckOfRestore || !NormalizeIfRestore(headers))
+    std::erase_if(headers, DecidesIdentity);
   StoredHeaders stored;
   bool is_dead_letter = false;
   for (const wire::HeaderView& header : headers) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Two headers say which message a stored message is: belfry-origin decides its uid, and
+// Two headers determine a stored message's identity: belfry-origin decides its uid, and
 // belfry-dead-group makes it a dead letter. A handler that forwards the headers it has received
 // publishes a new message, so the broker removes both. Only belfry restore --topic keeps them.
 //
@@ -25,11 +25,11 @@ namespace belfry::core {
 
 struct StoredHeaders {
   wire::HeaderBlock headers;
-  // Of a restored dead letter: the topic of the message that belfry group retry would deliver.
+  // For a restored dead letter, the topic of the message that belfry group retry would deliver.
   std::optional<std::string_view> retried_topic;
 };
 
-// The headers with which a client's message is stored. None: those that the client has sent.
+// Returns the headers to store with a client's message, or nullopt to store them unchanged.
 std::optional<StoredHeaders> HeadersToStore(const wire::PublishView& publish);
 
 }  // namespace belfry::core

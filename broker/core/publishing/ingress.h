@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Takes messages in: checks and stamps them, and sends them where they are wanted; those of replay
-// topics go to their logs, which hand them on once they are committed.
+// Accepts publishes: validates, stamps and routes them. Messages of replay topics go to their logs,
+// which route them once they are committed.
 //
-// Threads: Confined to its reactor. Ownership: waiters belong to others, and take themselves out.
+// Threads: Confined to its reactor. Ownership: waiters belong to others, and unregister themselves.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -44,7 +44,8 @@ class Ingress {
   PublishOutcome PublishNamed(const wire::PublishView& publish, const Publisher& publisher,
                               uint64_t sequence = 0);
   void PublishInternal(std::string_view topic, std::string_view payload);
-  // A message that another node has taken in for the topic's log, which it has no more.
+  // Routes as a live message a record that another node accepted for the topic's log, when the
+  // topic no longer has a log.
   PublishOutcome PassOn(const Record& record);
   void SendAppends(uint64_t waiter, std::string_view producer_id, uint64_t tenure = 0,
                    bool may_be_resent = false, uint64_t abandoned_through = 0);
@@ -78,10 +79,10 @@ class Ingress {
   bool IsTopic(std::string_view topic) const {
     return topic.size() <= context_.limits.topic_bytes_max && IsDoorTopic(topic);
   }
-  // To a mailbox, to the address of a key (client_topics.h), or to groups. Other topics are
-  // refused.
+  // Publishes to a mailbox, to the address of a key (client_topics.h), or to consumer groups.
+  // Refuses other topics.
   PublishOutcome PublishToClient(const wire::PublishView& publish, const Publisher& publisher);
-  // Of one whose topic is one.
+  // Validates a publish whose topic name is already known to be valid.
   ErrorCode CheckPublish(const wire::PublishView& publish, const Publisher& publisher,
                          const ReplayCatalog::Entry* topic) const;
   bool LacksMemoryFor(const wire::PublishView& publish, const ReplayCatalog::Entry* topic) const;
@@ -89,9 +90,9 @@ class Ingress {
     return context_.node.pending_append_bytes.load(std::memory_order_relaxed);
   }
   bool HasManyPending(uint64_t waiter) const;
-  // The next message is of this topic.
+  // Makes `topic` the current topic (`last_`).
   void TurnTo(std::string_view topic);
-  // Tells the ledger of what has come since.
+  // Adds the current topic's new messages to the topic ledger.
   void NoteLast();
   // Counts an accepted message to the topic of the last TurnTo.
   void Count(const wire::PublishView& publish, const Publisher& publisher);
@@ -99,7 +100,8 @@ class Ingress {
                         ErrorCode error);
   PublishOutcome Take(const wire::PublishView& publish, const Publisher& publisher,
                       uint64_t sequence);
-  // Of a message that is live by this node's settings: other nodes may know better.
+  // Returns true if a topic that is live by this node's settings may have a log by newer settings
+  // on other nodes.
   bool MayHaveLog(const wire::PublishView& publish);
   PublishOutcome TakeForLog(const wire::PublishView& publish, const Publisher& publisher,
                             uint64_t sequence, const ReplayCatalog::Entry& topic);
@@ -107,12 +109,12 @@ class Ingress {
                         uint64_t sequence, const ReplayCatalog::Entry& topic);
   Append& AppendFor(const Ref<const ReplayTopic>& topic);
 
-  // The topic published to last. Mostly the next message is for it, too: then it need not be
-  // checked and hashed again, and the ledger takes them together.
+  // The topic of the last publish. The next message usually has the same topic, which then need not
+  // be validated and hashed again, and the ledger counts the messages together.
   struct Last {
     std::string topic{};
     uint64_t hash = 0;
-    // It was a client that named it, and it may.
+    // True if the topic has been validated as one that a client may name.
     bool checked = false;
     uint32_t messages = 0;
     PublisherLedger::WatchedTopic* watched = nullptr;
@@ -121,7 +123,7 @@ class Ingress {
   struct Waiting {
     AppendWaiter* waiter = nullptr;
     size_t pending_bytes = 0;
-    // Gets the refusals of the logs.
+    // Counts the refusals of the logs.
     std::shared_ptr<PublisherTally> tally{};
   };
 
@@ -131,7 +133,7 @@ class Ingress {
   PublisherLedger publishers_;
   Last last_;
   CatalogCache replay_topics_;
-  // Of the PublishBatch that is being taken in: one for each topic, and where.
+  // The appends of the current PublishBatch, one per topic. `append_places_` has their indexes.
   std::vector<Append> appends_;
   int64_t gathered_unix_us_ = 0;
   PublisherTally* gathered_by_ = nullptr;

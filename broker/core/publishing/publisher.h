@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who publishes a message, and who says whether they may.
+// The publisher of a message, and the guard that authorizes it.
 //
 // Threads: Confined to its reactor. Ownership: none; for the length of a call.
 #pragma once
@@ -14,11 +14,11 @@ namespace belfry::core {
 struct PublisherTally;
 
 struct Publisher {
-  // Stamped into what is published.
+  // The name that is stamped into each published message.
   std::string_view principal{};
-  // Null: everything is permitted.
+  // Null if everything is permitted.
   rights::Guard* guard = nullptr;
-  // Null: operators do not see this publisher.
+  // Null if the publisher is not listed for operators.
   PublisherTally* tally = nullptr;
 
   Publisher(std::string_view name, rights::Guard& asked, PublisherTally* counted = nullptr)
@@ -29,7 +29,7 @@ struct Publisher {
   [[nodiscard]] bool MayPublish(std::string_view topic, uint64_t hash) const {
     return guard == nullptr || guard->AuthorizePublish(topic, hash);
   }
-  // It has not sent as much as it may in a second.
+  // Charges the user's rate limits. Returns false if the message would exceed them.
   [[nodiscard]] bool MaySend(size_t bytes, const Clock& clock) const {
     return guard == nullptr || guard->TakeRate(bytes, clock);
   }

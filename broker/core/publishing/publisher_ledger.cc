@@ -12,7 +12,7 @@ namespace belfry::core {
 namespace {
 
 constexpr Duration kPeriod = std::chrono::seconds(5);
-// A shorter time would make a flood of a publisher's first message.
+// Over a shorter time, a publisher's first message would look like a flood.
 constexpr Duration kRateTimeMin = std::chrono::seconds(1);
 constexpr size_t kRefusedTopicsMax = 4;
 constexpr size_t kWatchedTopicsMax = 64;

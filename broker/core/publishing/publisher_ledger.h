@@ -29,7 +29,7 @@
 namespace belfry::core {
 
 struct PublisherName {
-  // 0: the publisher has no session.
+  // 0 if the publisher has no session.
   SessionId session = 0;
   std::string client_id{};
   std::string user{};
@@ -61,7 +61,7 @@ struct PublisherTally : std::enable_shared_from_this<PublisherTally> {
     std::string topic;
     ErrorCode error = ErrorCode::kNone;
     Instant at;
-    // All refusals for this topic.
+    // The number of refusals for this topic.
     uint64_t count = 0;
   };
 
@@ -75,7 +75,7 @@ struct PublisherTally : std::enable_shared_from_this<PublisherTally> {
   // The last publish or refusal, to within a period.
   Instant active_at{};
   uint64_t refused = 0;
-  // For the last few topics, the latest last.
+  // The refusals for the last few topics, oldest first.
   std::vector<Refusal> refusals{};
 };
 
@@ -116,7 +116,7 @@ class PublisherLedger {
     for (const auto& [name, tally] : by_name_) visit(*tally);
   }
   size_t size() const { return by_session_.size() + by_name_.size(); }
-  // Per second, over the last 5 to 10 seconds, or since `began` if that is later.
+  // Returns the rates per second over the last 5 to 10 seconds, or since `began` if that is later.
   Rates RatesOf(const PublishCounts& counts, Instant began, Instant now) const;
 
   // Watch and Tick may end other watches, which invalidates the results of Watched.

@@ -11,12 +11,12 @@ struct FarReader::Range {
   Ref<const ReplayTopic> topic;
   Offset from = 0;
   Offset to = 0;
-  // Set for a range that is read in advance.
+  // Set for a range that is read ahead.
   std::shared_ptr<void> room{};
   // Whichever of these two comes first waits for the other.
   std::optional<ReadAnswer> answer{};
   std::function<void(ReadAnswer)> take{};
-  // Of the answer's chunk.
+  // The end offset and the average message size of the answer's chunk.
   Offset end = 0;
   size_t message_bytes = 0;
 

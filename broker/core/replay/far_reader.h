@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Keeps several reads in flight for one reader of a log in another region. Once the reader has
-// asked for two consecutive chunks, the ranges of offsets that follow are read in advance, each
-// sized to almost fill a chunk.
+// requested two consecutive chunks, the following offset ranges are read ahead, each sized to
+// almost fill a chunk.
 //
 //     | asked for | ahead | ahead | ahead |        head
 //
@@ -29,21 +29,22 @@ class FarReader {
 
   explicit FarReader(ReadGate& gate) : gate_(gate) {}
 
-  // Like ReadGate::Read, for messages, and one read at a time. A chunk that was read in advance
-  // keeps to the `bytes_max` of an earlier request.
+  // Like ReadGate::Read, but only for messages, and one read at a time. A chunk that was read ahead
+  // obeys the `bytes_max` of an earlier request.
   void Read(const ReadRequest& request, std::function<void(ReadAnswer)> done);
 
  private:
   struct Range;
 
-  // The number of messages in a range behind this request. 0: the reader has not read up to it.
+  // Returns the number of messages per read-ahead range, or 0 if the request does not continue the
+  // previous read.
   Offset StrideFor(const ReadRequest& request) const;
   std::shared_ptr<Range> Start(const ReadRequest& request, Offset from, Offset to);
 
   ReadGate& gate_;
   // The range of the latest request.
   std::shared_ptr<Range> current_;
-  // Of one topic, in the order of their offsets.
+  // The ranges that are read ahead, all of one topic, in offset order.
   std::deque<std::shared_ptr<Range>> ahead_;
 };
 

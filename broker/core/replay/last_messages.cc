@@ -10,7 +10,7 @@
 namespace belfry::core {
 namespace {
 
-// In messages. The offsets of one window's matches are kept.
+// Window sizes, in messages. The search keeps the offsets of one window's matches.
 constexpr Offset kFirstWindow = 64;
 constexpr Offset kWindowMax = 1 << 16;
 constexpr size_t kReadsPerProgress = 64;
@@ -66,12 +66,12 @@ class BackwardSearch : public std::enable_shared_from_this<BackwardSearch> {
 
   LastMessages wanted_;
   const std::function<void(ErrorCode, Offset)> done_;
-  // Of the next window, and of this one.
+  // The size of the next window, and the bounds of the current one.
   Offset size_;
   Offset begin_;
   Offset end_ = 0;
   std::vector<Offset> matches_;
-  // Of the windows before.
+  // The oldest match in the windows searched so far.
   Offset oldest_;
   size_t reads_ = 0;
 };

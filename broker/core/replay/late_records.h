@@ -24,7 +24,7 @@ namespace belfry::core {
 
 class LateRecords final : public RecordOrder {
  public:
-  // At least so many of the topics that were delivered last are remembered.
+  // The minimum number of most recently delivered topics that are remembered.
   static constexpr size_t kTopicsMin = 50'000;
 
   // `catalog` is Node::replay, which may be set later.
@@ -36,7 +36,7 @@ class LateRecords final : public RecordOrder {
  private:
   struct Delivered {
     Position next{};
-    // Of the first record that was seen of this log.
+    // The time of the first record seen from this log.
     int64_t first_unix_us = 0;
     // Subscriptions up to this version have had the last record, and expect the next offset.
     uint64_t interest_version = 0;
@@ -44,10 +44,10 @@ class LateRecords final : public RecordOrder {
     uint64_t told_through = 0;
     // The sum of OnReported since the last record.
     uint64_t reported = 0;
-    // Of the last record.
+    // The cut stamp of the last record.
     Cut cut = 0;
   };
-  // By the hashes of topics.
+  // Keyed by topic hash.
   using Topics = absl::flat_hash_map<uint64_t, Delivered>;
 
   ReplayCatalog* const& catalog_;

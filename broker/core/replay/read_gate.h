@@ -21,23 +21,24 @@ class ReadGate {
  public:
   explicit ReadGate(const BrokerContext& context);
 
-  // False: the reader calls Wait instead of Read.
+  // If this returns false, the reader must call Wait instead of Read.
   bool is_open() const { return HasRoom() && (waiting_.empty() || is_waking_); }
   // Calls `retry` in the reader's turn, when is_open holds.
   void Wait(std::function<void()> retry) { waiting_.push_back(std::move(retry)); }
   // Like ReadLog.
   void Read(ReadRequest request, std::function<void(ReadAnswer)> done);
-  // The same, but `done` runs on the reactor, in a later step.
+  // Like Read, but `done` runs on the reactor, in a later step.
   void ReadToReactor(ReadRequest request, std::function<void(ReadAnswer)> done);
 
-  // For a read in advance, of at most kFarReadBytes. It has its room while the result lives.
+  // Checks for and reserves room for one read-ahead of at most kFarReadBytes. The reservation lasts
+  // while the result of TakeRoomAhead lives.
   bool HasRoomAhead() const;
   std::shared_ptr<void> TakeRoomAhead() { return reads_ahead_; }
 
-  // While connections hold too much of what was read, only a little is read in each second.
+  // Limits the bytes read per second. Used while connections buffer too much of what was read.
   void Throttle(bool is_throttled) { is_throttled_ = is_throttled; }
   void EndTurn();
-  // About once a second.
+  // Call about once a second.
   void Tick() { read_since_tick_ = 0; }
 
  private:
@@ -47,7 +48,7 @@ class ReadGate {
 
   const BrokerContext& context_;
   const size_t expected_max_;
-  // Of the reads that are under way.
+  // The expected size of the answers to the reads in flight.
   size_t expected_ = 0;
   // The largest of the latest answers.
   size_t recent_answer_ = 0;
@@ -55,7 +56,7 @@ class ReadGate {
   bool is_throttled_ = false;
   bool is_waking_ = false;
   std::deque<std::function<void()>> waiting_;
-  // Each read in advance holds a copy.
+  // Each read-ahead holds a copy, so the use count tracks their number.
   const std::shared_ptr<void> reads_ahead_ = std::make_shared<char>();
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a ReplayLane says about all its topics at once, when its cursors have reached the heads of a
-// listing: that it has caught up, and checkpoints.
+// The part of ReplayLane that reports on all its topics at once, when its cursors have reached the
+// heads of a listing: the caught-up notice, and checkpoints.
 //
 //     complete listing ─▶ review_ ─ its logs have cursors ─▶ waiting_ ─ heads reached ─▶ Checkpoint
 //
@@ -75,7 +75,7 @@ void ReplayLane::TellProgress() {
 
 // ---- sweeps
 
-// A sweep goes on where the reader's last one ended, and wraps around.
+// A sweep continues where the reader's last sweep ended, and wraps around.
 void ReplayLane::BeginSweep() {
   if (!start_.sweeps) return;
   waiting_->has_wrapped = false;
@@ -177,7 +177,7 @@ void ReplayLane::SendCheckpoint(const Review& review, bool advances) {
       logs.push_back(cursor.topic);
     }
   }
-  // By name, so that a simulation repeats.
+  // Sort by name to keep simulations deterministic.
   std::ranges::sort(logs, {}, [](const auto& log) { return std::string_view(log->name()); });
   for (const Ref<const ReplayTopic>& log : logs) {
     Cursor& cursor = *Find(log->name());
@@ -188,7 +188,7 @@ void ReplayLane::SendCheckpoint(const Review& review, bool advances) {
   if (cursors_.size() != before) PlanCheckpoint(/*was_useful=*/true);
   if (cursors_.size() < cursors_.capacity() / 8) cursors_.rehash(0);
   if (!advances) {
-    // A reader that stands still would keep the handles of all topics that come and go.
+    // Otherwise a stalled reader would keep the handles of all topics that come and go.
     std::erase_if(behind_, [this](const auto& log) { return Find(log->name()) == nullptr; });
     if (forgotten.empty()) return;
   } else {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a ReplayLane reports of messages that no log shows any more. Whatever removes a message
-// leaves one of these in the next listing:
+// The part of ReplayLane that reports lost messages that no log shows any more. Whatever removes a
+// message leaves one of these traces in the next listing:
 //
 //     a log, or the row of a forgotten one     the cursor reports it (replay_beginning.h)
 //     no log for a position or a cursor        a reset of that topic
@@ -92,7 +92,7 @@ void ReplayLane::TellUnlisted(const Listing& listing) {
   const auto is_in_memory = [this](std::string_view topic) {
     return lanes_.catalog().Find(topic).in_memory;
   };
-  // By name, so that a simulation repeats.
+  // Order by name to keep simulations deterministic.
   std::set<std::string> unlisted;
   for (const auto& [topic, wanted] : resume_at_) {
     if (all && !wanted.reset_told && !listed.contains(topic)) unlisted.insert(topic);
@@ -161,7 +161,7 @@ void ReplayLane::OnLookedUp(const std::string& topic, const Ref<const ReplayTopi
 void ReplayLane::NoteIfForgotten(const Cursor& cursor, const Listing& listing) const {
   const ReplayTopic& log = *cursor.topic;
   const uint64_t store = log.log().StoreOf(log);
-  // This node's own handles say what has become of their logs.
+  // This node's own handles already track the state of their logs.
   if (!IsMemoryStore(store) || !lanes_.catalog().Find(log.name()).elsewhere) return;
   const bool is_summarized = std::ranges::any_of(listing.forgotten, [&](const Forgotten& one) {
     return one.store == store && one.last.commit >= log.last_commit();

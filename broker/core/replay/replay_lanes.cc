@@ -17,7 +17,7 @@ uint64_t HashOf(FilterView filter) {
   return filter.kind == FilterKind::kLiteral ? TopicHash(filter.text) | 1 : kPatterns;
 }
 
-// The oldest first, so that a simulation repeats.
+// Returns the lanes oldest first, to keep simulations deterministic.
 std::vector<ReplayLane*> InOrder(const absl::flat_hash_map<uint64_t, ReplayLane*>& lanes) {
   std::vector<std::pair<uint64_t, ReplayLane*>> by_key(lanes.begin(), lanes.end());
   std::ranges::sort(by_key);
@@ -73,7 +73,7 @@ ReplayLane* ReplayLanes::Find(uint64_t key) const {
 
 size_t ReplayLanes::ReadBytes(const MessageLog& log, bool gives_way) const {
   const size_t near = gives_way && pace_.live(now()) ? ReplayPace::kChunkBytes : kReadBytesMax;
-  // A lane that waits for a far log leaves the processor to live messages anyway.
+  // A lane that waits for a far log leaves the CPU to live messages anyway.
   const size_t readers =
       log.far() ? static_cast<size_t>(far_reads_.use_count()) : std::max<size_t>(lanes_.size(), 1);
   return std::clamp(context_.pools.read_ahead / readers, kReadBytesMin,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The replay lanes of one reactor: where answers of logs find them, what they may read, and who is
-// behind in a topic.
+// The registry of one reactor's replay lanes. Routes the answers of logs to the lanes, budgets
+// their reads, and finds the readers that lag in a topic.
 //
 // Threads: Confined to its reactor, but for what AtHome returns. Ownership: lanes belong to their
-// sessions, and take themselves out.
+// sessions, and unregister themselves.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -36,17 +36,17 @@ class ReplayLanes {
   ReplayLanes(const ReplayLanes&) = delete;
   ReplayLanes& operator=(const ReplayLanes&) = delete;
 
-  // Returns its key.
+  // Registers the lane, and returns its key.
   uint64_t Add(ReplayLane& lane, FilterView filter);
   void Remove(uint64_t key, FilterView filter);
-  // Replaces the lane's earlier plan.
+  // Schedules the lane's next checkpoint, replacing any earlier schedule.
   void PlanCheckpoint(uint64_t key, Instant at);
   // Calls the lane's OnPositionDue some seconds from now.
   void PlanPosition(uint64_t key);
-  // About once a second.
+  // Call about once a second.
   void Tick();
-  // For an answer of a log or the catalog, which may come on any thread: runs the function on the
-  // lane's reactor, with what was answered, if the lane is still there.
+  // Returns a callback for an answer of a log or the catalog, which may come on any thread. The
+  // callback runs `function` with the answer on the lane's reactor, if the lane still exists.
   template <class Function>
   auto AtHome(uint64_t key, Function function) {
     return [this, control = context_.node.control, reactor = context_.self, key,
@@ -66,25 +66,25 @@ class ReplayLanes {
   ReadGate& gate() { return gate_; }
   // Calls the lane's OnRested when the gate is open.
   void WaitAtGate(uint64_t key);
-  // How much one read of a log may bring: less, the more lanes may read.
+  // Returns the size limit of one read from `log`, which shrinks as more lanes may read.
   size_t ReadBytes(const MessageLog& log, bool gives_way) const;
-  // While what it returns lives, a read of a far log is under way.
+  // Counts a read of a far log as in flight while the result lives.
   std::shared_ptr<void> CountFarRead() { return far_reads_; }
-  // Those whose rest is over read on.
+  // Resumes the lanes whose pause is over.
   void GoOnReading();
 
-  // A node that keeps logs is back: what it has had since is there to be read.
+  // Tells all lanes that a storage node is back, so that they read what they missed, or is away.
   void OnLogsBack(std::string_view node_id);
   void OnLogsAway(std::string_view node_id);
 
-  // Lanes with a cursor in a topic, and the one that is furthest behind.
+  // The number of lanes with a cursor in a topic, and the lane that lags most.
   struct Readers {
     uint32_t count = 0;
     uint64_t behind = 0;
     SessionId slowest = 0;
     std::string client_id{};
   };
-  // Looks at the lanes of this topic, and at all that have a pattern.
+  // Scans the lanes of this topic, and all lanes that have a pattern.
   Readers ReadersOf(std::string_view topic) const;
 
  private:
@@ -92,9 +92,9 @@ class ReplayLanes {
 
   const BrokerContext& context_;
   absl::flat_hash_map<uint64_t, ReplayLane*> lanes_;
-  // Their keys, by the hash of a literal filter.
+  // Pairs of a literal filter's hash (0 for a pattern) and a lane's key.
   std::set<std::pair<uint64_t, uint64_t>> by_topic_;
-  // The same checkpoints, by lane and by time.
+  // The scheduled checkpoints, indexed by lane and by time.
   absl::flat_hash_map<uint64_t, Instant> checkpoint_of_;
   std::set<std::pair<Instant, uint64_t>> checkpoints_;
   // Lanes that have skipped messages, by when they report their position.

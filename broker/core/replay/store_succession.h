@@ -13,7 +13,7 @@
 
 namespace belfry::core {
 
-// Which of a checkpoint's stores a complete listing has, unless they have ended.
+// The stores of a checkpoint that a complete listing must contain, unless they have ended.
 enum class ExpectedStores : uint8_t { kServing, kAllMemory, kAll };
 
 inline bool LacksStore(const ReplayCatalog::Listing& listing,

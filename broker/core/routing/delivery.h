@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What one fan-out brings to each lane that matches: messages of one topic.
+// The messages of one topic that one fan-out delivers to each matching lane.
 //
 // Threads: Confined to the fan-out.
 #pragma once
@@ -16,16 +16,16 @@
 namespace belfry::core {
 
 struct Delivery {
-  // Some records, or else a group.
+  // Either `records` or `group` is set.
   std::span<RefLoan<const Record>> records;
   RefLoan<const RecordGroup>* group = nullptr;
-  // Counts fan-outs, so that a lane knows what it has had.
+  // The fan-out's sequence number, by which a lane detects duplicates.
   uint64_t number = 0;
   Cut cut = 0;
-  // The turn ends after it, so a session that has nothing else to send need not queue it.
+  // True for the last delivery of the turn. A session with nothing else to send need not queue it.
   bool is_last = false;
 
-  // Of the group, or of the first record.
+  // Returns the size of the group, or of the first record.
   size_t first_bytes() const {
     return group == nullptr ? records.front().object().bytes().size()
                             : group->object().framed().size();

@@ -93,7 +93,7 @@ void KeyParking::Unpark(KeyedLane& lane) { Unpark(TopicOf(lane), lane); }
 void KeyParking::Unpark(Topic& topic, KeyedLane& lane) {
   topic.parked.erase(*std::exchange(lane.ticket_, std::nullopt));
   lane.OnUnparked(topic.next.offset);
-  back_(*lane.subscription_);
+  on_unparked_(*lane.subscription_);
 }
 
 void KeyParking::UnparkAll(std::string_view topic) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the interest table said of the topics that one reactor has routed lately, so that reactors
-// which publish to the same topic do not meet at the table's locks.
+// Caches the interest table's matches for the topics that one reactor has routed recently, so that
+// reactors that publish to the same topic do not contend for the table's locks.
 //
 // Threads: Confined to its reactor. Ownership: the table outlives it.
 #pragma once
@@ -21,11 +21,11 @@ class MatchCache {
  public:
   explicit MatchCache(const InterestTable& table) : table_(table) {}
 
-  // As InterestTable::Find.
+  // See InterestTable::Find.
   InterestTable::Match Find(std::string_view topic, uint64_t hash) {
     if (entries_.empty()) entries_.resize(kEntries);
     Entry& entry = entries_[hash % kEntries];
-    // In this order: every change up to the version shows in the generation.
+    // Read the version first, so that the generation reflects every change up to that version.
     const uint64_t version = table_.version();
     const uint64_t generation = table_.Generation(hash);
     if (entry.hash == hash && entry.generation == generation && entry.topic == topic) {
@@ -48,7 +48,7 @@ class MatchCache {
   };
 
   const InterestTable& table_;
-  // By hash. A topic takes the place of another.
+  // Direct-mapped by hash: a colliding topic evicts the entry.
   std::vector<Entry> entries_;
 };
 

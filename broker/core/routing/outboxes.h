@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What one reactor has for the others and for peers. While a destination has no room, this reactor
-// does not read from its publishers: back-pressure in place of loss.
+// One reactor's outgoing queues to the other reactors and to peers. While a destination is full,
+// this reactor stops reading from its publishers: back-pressure instead of loss.
 //
 // Threads: Confined to its reactor. Ownership: destinations and intakes belong to others, and
 // outlive their part in it.
@@ -19,7 +19,7 @@
 
 namespace belfry::core {
 
-// A publisher's connection: stops reading, and goes on.
+// A publisher's connection, which pauses and resumes reading.
 class Intake {
  public:
   virtual ~Intake() = default;
@@ -38,7 +38,7 @@ class Outboxes {
     outboxes_[id]->Push(routed);
     filled_.Add(id);
   }
-  // Offers what this turn has brought.
+  // Offers the parcels pushed in this turn to their destinations.
   void Flush();
 
   // A publisher's connection takes part in back-pressure from its first publish to its end.
@@ -50,9 +50,9 @@ class Outboxes {
   void OnSpillChanged();
 
   Counter& spills_;
-  // By destination; none for this reactor.
+  // Indexed by destination. Null for this reactor.
   std::vector<std::unique_ptr<Outbox>> outboxes_;
-  // Those that got something in this turn.
+  // The destinations that got a parcel in this turn.
   DestinationSet filled_;
   size_t spilling_ = 0;
   std::vector<Intake*> intakes_;

@@ -23,11 +23,11 @@ class RecordOrder {
     uint64_t lost = 0;
     uint64_t after = 0;
     uint64_t through = 0;
-    // The stamp of the topic's record before this one.
+    // The cut stamp of the topic's previous record.
     Cut earlier_cut = 0;
   };
 
-  // For each record with a position, in the order of their arrival.
+  // Call for each record with a position, in the order of arrival.
   virtual Verdict Check(const Record& record, uint64_t interest_version, Cut cut) = 0;
   // A link has reported the loss of these messages, so their offsets need no second gap.
   virtual void OnReported(std::string_view topic, uint64_t count) = 0;

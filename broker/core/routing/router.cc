@@ -13,7 +13,7 @@
 namespace belfry::core {
 namespace {
 
-// Messages that reach their sessions together.
+// The maximum number of records that are delivered to the sessions together.
 constexpr size_t kRunMax = 256;
 
 }  // namespace
@@ -24,9 +24,9 @@ void Router::Gather(std::string_view topic, uint64_t hash, std::optional<uint64_
                     Cut cut) {
   const InterestTable& interest = context_.node.interest;
   const uint64_t version = interest.version();
-  const bool goes_with = gathered_.asked_at == version && gathered_.peer_version == peer_version &&
-                         gathered_.cut == cut && gathered_.topic == topic;
-  if (goes_with) return;
+  const bool can_join = gathered_.asked_at == version && gathered_.peer_version == peer_version &&
+                        gathered_.cut == cut && gathered_.topic == topic;
+  if (can_join) return;
   SendGathered();
   gathered_.topic = topic;
   gathered_.peer_version = peer_version;
@@ -34,7 +34,7 @@ void Router::Gather(std::string_view topic, uint64_t hash, std::optional<uint64_
   gathered_.asked_at = version;
   gathered_.match = matches_.Find(topic, hash);
   if (!peer_version) return;
-  // Its sender has served the other peers.
+  // The sending peer has already routed the message to the other peers.
   gathered_.match.destinations = gathered_.match.destinations.Below(interest.reactors());
 }
 
@@ -49,10 +49,10 @@ const InterestTable::Match& Router::Publish(const wire::PublishView& publish, ui
                                             std::string_view publisher) {
   // The stamp is read before the match, which therefore has the standbys of that cut.
   Gather(publish.topic, hash, std::nullopt, context_.node.cut.Get());
-  // Nobody wants it: it is not even encoded.
+  // A message without subscribers is not even encoded.
   if (gathered_.match.destinations.empty()) return gathered_.match;
   Ref<const DeliveryTimer> timer;
-  // What is gathered together came together.
+  // Messages that are gathered together share one arrival time.
   if (builder_.empty()) {
     gathered_.time_unix_us = context_.clock.WallUnixMicros();
     timer = context_.sampler.Next(gathered_.time_unix_us);
@@ -82,7 +82,7 @@ void Router::Send(const RoutedParcel& routed, const DestinationSet& destinations
 }
 
 void Router::Receive(RoutedParcel routed) {
-  // That came before.
+  // Send the gathered messages first, because they arrived earlier.
   SendGathered();
   if (!routed.parcel) {
     DeliverRun();
@@ -90,14 +90,14 @@ void Router::Receive(RoutedParcel routed) {
   }
   const bool is_stored = !routed.parcel.is_group() && routed.parcel.record().has_position();
   if (is_stored && !CheckOrder(routed)) return;
-  const auto goes_with = [&routed](const RoutedParcel& last) {
+  const auto can_join = [&routed](const RoutedParcel& last) {
     const Parcel& parcel = last.parcel;
     return !parcel.is_group() && !routed.parcel.is_group() &&
            last.interest_version == routed.interest_version && last.cut == routed.cut &&
            parcel.record().has_position() == routed.parcel.record().has_position() &&
            parcel.topic() == routed.parcel.topic();
   };
-  if (!run_.empty() && (run_.size() == kRunMax || !goes_with(run_.back()))) DeliverRun();
+  if (!run_.empty() && (run_.size() == kRunMax || !can_join(run_.back()))) DeliverRun();
   run_.push_back(std::move(routed));
 }
 
@@ -125,7 +125,7 @@ void Router::Flush() {
   SendGathered();
   outboxes_.Flush();
   DeliverRun(/*is_last=*/true);
-  // How many subscribers there are may change without a new version.
+  // The number of subscribers may change without a new version, so discard the match.
   gathered_.asked_at = KnownInterest::kEverything;
 }
 
@@ -174,7 +174,7 @@ void Router::LoseUpstreamMessages() {
 
 void Router::SendLoss(Gap gap, uint64_t known_through, uint64_t interest_version,
                       const DestinationSet& destinations) {
-  // By the way of the records, so that it stays among them.
+  // A loss takes the same path as the records, so that it stays in order with them.
   RoutedParcel routed;
   routed.interest_version = interest_version;
   routed.loss = Ref<const PeerLoss>::Adopt(new PeerLoss(std::move(gap), known_through));

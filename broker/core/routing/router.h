@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Brings records to the subscriptions of this reactor, and to the other reactors and peers that
-// have some. Keeps the node's interest table in step with the subscriptions here.
+// Routes records to the subscriptions of this reactor, and to the other reactors and peers that
+// have subscribers. Keeps the node's interest table in step with the subscriptions here.
 //
 //     a publish here ─▶ gathered ─┬─▶ Receive ─▶ fan-out ─▶ lanes
 //                                 └─▶ outboxes ─▶ other reactors, peers
 //
-// Messages of one topic that follow each other are gathered, and go their way as one parcel: when
-// something else comes, or the turn ends. The interest table is asked once for all of them.
+// Consecutive messages of one topic are gathered, and are sent as one parcel when anything else
+// arrives or the turn ends. One lookup in the interest table serves all of them.
 //
 // Threads: Confined to its reactor. Ownership: links subscriptions, owns none.
 #pragma once
@@ -43,7 +43,7 @@ namespace belfry::core {
 
 class Router {
  public:
-  // `on_unknown_loss`: messages were lost on a peer's link, and nobody knows which.
+  // `on_unknown_loss` is called when unidentified messages were lost on a peer's link.
   Router(BrokerContext& context, std::function<void(const PeerLoss&)> on_unknown_loss,
          RecordOrder& order)
       : context_(context),
@@ -56,8 +56,8 @@ class Router {
   Outboxes& outboxes() { return outboxes_; }
   const Outboxes& outboxes() const { return outboxes_; }
 
-  // A message of a live topic, from a client. `hash`: the TopicHash of its topic. Returns who is
-  // interested, until the next call.
+  // Routes a client's message to a live topic. `hash` is the topic's TopicHash. Returns the match,
+  // which is valid until the next call.
   const InterestTable::Match& Publish(const wire::PublishView& publish, uint64_t hash,
                                       std::string_view publisher);
   // See Broker.
@@ -71,18 +71,18 @@ class Router {
   void LoseFromPeer(Gap gap, uint64_t known_through, uint64_t interest_version);
   void LoseMessage(std::string_view topic);
   void LoseUpstreamMessages();
-  // What is gathered, and what the outboxes have, leaves.
+  // Sends the gathered messages, and flushes the outboxes.
   void Flush();
 
-  // Lane::OnJoined is called at once, or when all peers know the subscription. It enters the
-  // fan-out then, unless it `delivers_early`, which no subscription with a twin may do.
+  // Calls Lane::OnJoined at once, or when all peers know the subscription. The subscription enters
+  // the fan-out then, or at once with `delivers_early`, which is not allowed if it has a twin.
   void Add(Subscription& subscription, bool delivers_early = false);
-  // The same for one that is not counted as a subscriber.
+  // Like Add, for a subscription that does not count as a subscriber.
   void AddUncounted(Subscription& subscription);
-  // The successor has the same filter, and gets all that the other would have got. The other must
-  // be counted, and known to all peers. Does not call Lane::OnJoined.
+  // `successor` has the same filter, and gets all that `subscription` would have got.
+  // `subscription` must be counted, and known to all peers. Does not call Lane::OnJoined.
   void Replace(Subscription& subscription, Subscription& successor);
-  // `active`: it is counted as a subscriber.
+  // `active` is true if the subscription counts as a subscriber.
   void Remove(Subscription& subscription, bool active);
   void ChangeActive(FilterView filter, int32_t by);
   // Counts subscribers that have no subscription here.
@@ -92,31 +92,31 @@ class Router {
   void OnCutCrossed(std::function<void(Cut stamp, Cut earlier)> tell) {
     on_cut_crossed_ = std::move(tell);
   }
-  // Subscriptions that wait for the node's peers may be known now.
+  // Confirms the waiting subscriptions that the node's peers now know.
   void OnInterestKnown() { JoinKnown(kJoinsPerTurn); }
   const Fanout& fanout() const { return fanout_; }
   const PendingSubscriptions& pending() const { return pending_; }
 
  private:
-  // Subscriptions that peers have come to know; others have their turn in between.
+  // The maximum number of waiting subscriptions to confirm per turn, so that other work can run.
   static constexpr size_t kJoinsPerTurn = 4096;
 
-  // What the messages that are gathered have in common.
+  // The properties that the gathered messages share.
   struct Gathered {
     std::string topic{};
-    // Of a peer's: by which it has matched them.
+    // For messages from a peer, the interest version by which the peer matched them.
     std::optional<uint64_t> peer_version{};
     Cut cut = 0;
-    // The version that the interest table had before it was asked. While it has that, it would
-    // answer the same.
+    // The interest table's version before the lookup. `match` is valid while the version is
+    // unchanged.
     uint64_t asked_at = KnownInterest::kEverything;
     InterestTable::Match match{};
     int64_t time_unix_us = 0;
   };
 
-  // The next message is of this topic.
+  // Prepares for a message of this topic. Sends the gathered messages first if it cannot join them.
   void Gather(std::string_view topic, uint64_t hash, std::optional<uint64_t> peer_version, Cut cut);
-  // Adds one to them: what ParcelBuilder::Add takes.
+  // Gathers one message. Takes the arguments of ParcelBuilder::Add.
   template <class... Message>
   void Add(const Message&... message);
   void SendGathered();
@@ -143,7 +143,7 @@ class Router {
   MatchCache matches_;
   Gathered gathered_;
   ParcelBuilder builder_;
-  // Records of one topic that came one by one, on their way to the fan-out together.
+  // Records of one topic that arrived separately and will enter the fan-out together.
   std::vector<RoutedParcel> run_;
   PendingSubscriptions pending_;
   // Subscriptions that are in the fan-out before all peers know them, by Subscription::since.

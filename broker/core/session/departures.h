@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The sessions of a reactor that have ended last. Those of client libraries have a list of their
-// own, so that the comings and goings of browsers do not push a server out.
+// The most recently ended sessions of a reactor. Client library sessions have a separate list, so
+// that browser churn does not evict the entry of a server.
 //
 // Threads: Confined to its reactor.
 #pragma once
@@ -22,16 +22,16 @@ struct Departure {
   std::string client_id;
   std::string user;
   std::string address;
-  // When its connection ended.
+  // When the session's connection ended.
   Instant at;
-  // As in SessionTrail.
+  // See SessionTrail::left_because.
   std::string because;
   std::optional<RefusedSubscription> last_refusal;
 };
 
 class Departures {
  public:
-  // Of each list.
+  // The capacity of each list.
   static constexpr size_t kKeptMax = 1000;
 
   void Add(Departure departure, bool of_library) {
@@ -40,7 +40,7 @@ class Departures {
     list.push_back(std::move(departure));
   }
 
-  // The latest that passes the test. Null: there is none.
+  // Returns the latest departure that satisfies `test`, or null.
   template <class Test>
   const Departure* Latest(const Test& test) const {
     const Departure* latest = nullptr;

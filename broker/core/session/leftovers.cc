@@ -7,10 +7,9 @@
 namespace belfry::core {
 namespace {
 
-// glibc keeps small freed pieces apart until somebody asks for a large one, and then joins them
-// all: with millions of them that takes the better part of a second. This joins what there is by
-// now.
-void JoinFreed() {
+// glibc defers coalescing small freed chunks until the next large allocation. With millions of
+// chunks that takes most of a second, so this function coalesces those freed so far.
+void ConsolidateFreeChunks() {
   void* volatile large = std::malloc(2048);
   std::free(large);
 }
@@ -18,20 +17,20 @@ void JoinFreed() {
 }  // namespace
 
 void Leftovers::Take(SubscriptionSet subscriptions, LiveLanes lanes, bool active) {
-  rests_.push_back({std::move(subscriptions), std::move(lanes), active});
-  if (rests_.size() == 1) RemoveSome();
+  backlog_.push_back({std::move(subscriptions), std::move(lanes), active});
+  if (backlog_.size() == 1) RemoveSome();
 }
 
 void Leftovers::RemoveSome() {
-  Rest& first = rests_.front();
+  EndedSession& first = backlog_.front();
   auto next = first.subscriptions.begin();
   for (size_t left = kPerTurn; left > 0 && next != first.subscriptions.end(); --left) {
     router_.Remove(**next, first.active);
     next = first.subscriptions.erase(next);
   }
-  JoinFreed();
-  if (first.subscriptions.empty()) rests_.pop_front();
-  if (!rests_.empty()) context_.Later([this] { RemoveSome(); });
+  ConsolidateFreeChunks();
+  if (first.subscriptions.empty()) backlog_.pop_front();
+  if (!backlog_.empty()) context_.Later([this] { RemoveSome(); });
 }
 
 }  // namespace belfry::core

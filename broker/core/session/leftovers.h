@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What sessions with very many subscriptions leave behind when they end: a part of it is taken out
-// of the tables each turn, so that others have their turns in between. The lanes are closed, and
-// stay because the subscriptions point to them.
+// Removes the subscriptions of ended sessions that had very many, a batch per turn, so that the
+// reactor does not stall. The closed lanes are kept because the subscriptions point to them.
 //
 // Threads: Confined to its reactor.
 #pragma once
@@ -23,11 +22,11 @@ class Leftovers {
 
   Leftovers(const BrokerContext& context, Router& router) : context_(context), router_(router) {}
 
-  // `active`: the interest table counts them as subscribers.
+  // `active` is true if the interest table counts the subscriptions as subscribers.
   void Take(SubscriptionSet subscriptions, LiveLanes lanes, bool active);
 
  private:
-  struct Rest {
+  struct EndedSession {
     SubscriptionSet subscriptions;
     LiveLanes lanes;
     bool active = false;
@@ -38,7 +37,7 @@ class Leftovers {
   const BrokerContext& context_;
   Router& router_;
   // By session.
-  std::deque<Rest> rests_;
+  std::deque<EndedSession> backlog_;
 };
 
 }  // namespace belfry::core

@@ -12,14 +12,15 @@
 namespace belfry::core {
 namespace {
 
-// For the client's first subscription, and for the start of a replay subscription.
+// How long to wait for the client's first subscription, and for a replay subscription to start.
 constexpr Duration kFirstPatience = std::chrono::seconds(2);
-// For each further subscription. One that the client has ended meanwhile never comes.
+// How long to wait for each further subscription. The client never repeats a subscription that it
+// has cancelled meanwhile.
 constexpr Duration kNextPatience = std::chrono::milliseconds(250);
 
 }  // namespace
 
-// Passes what the placeholders of one policy match on to the session's live lane.
+// Forwards the messages that the placeholders of one policy match to the session's live lane.
 class MoveIn::PlaceholderLane final : public Lane {
  public:
   PlaceholderLane(MoveIn& move, LiveLane& live, bool is_of_replay)
@@ -69,13 +70,13 @@ MoveIn::PlaceholderLane& MoveIn::LaneFor(OverflowPolicy policy, bool is_replay) 
   return *lane;
 }
 
-bool MoveIn::IsOfReplay(const Subscription& placeholder) {
+bool MoveIn::IsReplayPlaceholder(const Subscription& placeholder) {
   return static_cast<const PlaceholderLane&>(placeholder.lane()).is_of_replay();
 }
 
 uint64_t MoveIn::KeyOf(const Subscription& placeholder) {
   return SubscriptionKey(placeholder.filter(), placeholder.lane().policy(),
-                         IsOfReplay(placeholder));
+                         IsReplayPlaceholder(placeholder));
 }
 
 // ---- as a standby
@@ -126,12 +127,12 @@ void MoveIn::SetCounted(bool is_counted) {
   }
 }
 
-// ---- with its client
+// ---- after the claim
 
 bool MoveIn::Claim() {
   // The lanes hold the messages of all placeholders, whether or not the client repeats them.
   const bool is_permitted = std::ranges::all_of(placeholders_, [this](const auto& placeholder) {
-    return session_.MaySubscribe(placeholder->filter(), IsOfReplay(*placeholder));
+    return session_.MaySubscribe(placeholder->filter(), IsReplayPlaceholder(*placeholder));
   });
   if (!is_permitted) return false;
   // The connection and the repeated subscriptions count from here on.
@@ -156,7 +157,7 @@ bool MoveIn::Repeat(Subscription& subscription) {
   if (lane.is_replay()) unresolved_.emplace(subscription.id(), lane.policy());
   session_.host_.router.Replace(placeholder, subscription);
   Forget(found);
-  // Last, because a refusal ends the subscription.
+  // Call OnJoined last, because a refusal ends the subscription.
   subscription.lane().OnJoined(subscription);
   return true;
 }
@@ -179,7 +180,7 @@ bool MoveIn::Finish(Instant now) {
       claimed_at_ != Instant::max() && placeholders_.empty() && unresolved_.empty();
   if (!is_complete && now < deadline()) return false;
   for (const auto& placeholder : placeholders_) {
-    const bool has_id = keeps_ids_ && !IsOfReplay(*placeholder);
+    const bool has_id = keeps_ids_ && !IsReplayPlaceholder(*placeholder);
     session_.owed_gaps_.AddLate(KeyOf(*placeholder),
                                 has_id ? std::optional(placeholder->id()) : std::nullopt);
   }

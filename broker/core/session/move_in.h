@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One session's move from another node, at the node that it comes to (ADR 0042).
+// The target node's side of one session's move (ADR 0042).
 //
 //     standby ─▶ released ─▶ claimed ─▶ an ordinary session
 //
-// A standby has a *placeholder* for each subscription of the image, which gathers the messages
-// behind the cut in the session's lanes. Once the client has claimed the session, each subscription
-// that it repeats takes the place of its placeholder. The lanes send nothing until then, because a
-// library drops the messages of a subscription that is not confirmed.
+// A standby has a *placeholder* for each subscription of the image, which collects the messages
+// after the cut in the session's lanes. Once the client has claimed the session, each subscription
+// that it repeats replaces its placeholder. The lanes send nothing until then, because a client
+// library drops the messages of an unconfirmed subscription.
 //
 // Threads: Confined to the session's reactor. Ownership: by its session.
 #pragma once
@@ -43,15 +43,16 @@ class MoveIn {
 
   // Returns false if the session would exceed a limit of its user or of this node.
   [[nodiscard]] bool Begin(SessionImage image);
-  // Every peer routes for all placeholders.
+  // Returns true once every peer routes messages to all placeholders.
   bool is_known() const { return unknown_ == 0; }
-  // Messages are missing or out of order, and it is unknown on which side of the cut.
+  // Returns true if messages are missing or out of order, on an unknown side of the cut.
   bool is_spoiled() const { return is_spoiled_; }
-  // All messages before the cut have passed this reactor.
+  // Call when all messages before the cut have passed this reactor.
   void Release(std::span<const uint32_t> unsubscribed);
-  // Whether the placeholders count as subscribers.
+  // Sets whether the placeholders count as subscribers.
   void SetCounted(bool is_counted);
-  // The session has its client's login. Returns false if that does not permit every placeholder.
+  // Call once the session has its client's login. Returns false unless the login permits every
+  // placeholder.
   [[nodiscard]] bool Claim();
   void Tick(Instant now);
 
@@ -59,7 +60,7 @@ class MoveIn {
 
   // Returns false if the subscription has no placeholder, and is yet to be added to the router.
   bool Repeat(Subscription& subscription);
-  // A replay subscription has its result, or has ended.
+  // Call when a replay subscription has its result or has ended.
   void OnResolved(uint32_t id) { unresolved_.erase(id); }
   // May be called within a fan-out.
   void Spoil() { is_spoiled_ = is_spoiled_ || !is_released_; }
@@ -71,7 +72,7 @@ class MoveIn {
   using Placeholder = SubscriptionSet::iterator;
 
   PlaceholderLane& LaneFor(OverflowPolicy policy, bool is_replay);
-  static bool IsOfReplay(const Subscription& placeholder);
+  static bool IsReplayPlaceholder(const Subscription& placeholder);
   static uint64_t KeyOf(const Subscription& placeholder);
   void Forget(Placeholder placeholder);
   Instant deadline() const;
@@ -80,7 +81,7 @@ class MoveIn {
   Standbys& standbys_;
   // For each policy, one for live and one for replay subscriptions.
   std::array<std::unique_ptr<PlaceholderLane>, 2 * kLiveLanes> lanes_;
-  // Under the ids of the last session, which a client need not use again.
+  // Keyed by the previous session's subscription ids, which the client need not reuse.
   SubscriptionSet placeholders_;
   absl::btree_multimap<uint64_t, uint32_t> ids_by_key_;
   // The replay subscriptions that wait for their results, with their policies.
@@ -92,7 +93,7 @@ class MoveIn {
   bool is_released_ = false;
   bool is_counted_ = false;
   bool keeps_ids_ = false;
-  // Instant::max(): not yet.
+  // Both are Instant::max() until the event occurs.
   Instant claimed_at_ = Instant::max();
   Instant repeated_at_ = Instant::max();
 };

@@ -12,7 +12,7 @@
 namespace belfry::core {
 namespace {
 
-// One for each tick of the mesh, which is time for a node that starts or stops to finish that.
+// One attempt per mesh tick. Together they give a node time to finish starting or stopping.
 constexpr int kAttemptsMax = 6;
 constexpr Duration kDrainPatience = std::chrono::seconds(1);
 // A library waits up to a second for its publish results before it leaves.
@@ -83,7 +83,7 @@ void MoveOut::Drain() {
 void MoveOut::Fail(MoveResult why) {
   if (failure_ || stage_ == Stage::kSentAway) return;
   failure_ = why;
-  // A later message would follow a hole.
+  // Accept no more messages, because they would follow a hole.
   if (stage_ >= Stage::kCut) session_.Accept(CutRange::None());
   session_.Touch();
 }
@@ -154,7 +154,7 @@ void MoveOut::Stay() {
     });
     session_.Touch();
   }
-  // The session's flush is over, so what follows needs another turn.
+  // The session's flush is over, so request another turn for the remaining output.
   session_.host_.context.Later([] {});
   const std::unique_ptr<MoveOut> self = std::move(session_.move_out_);
   SubscribeDeferred();

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One session's move to another node, at the node that it leaves (ADR 0042).
+// The source node's side of one session's move (ADR 0042).
 //
 //     queued ─▶ preparing ─▶ cut ─▶ draining ─▶ sent away ─▶ the session ends
 //        ▲──────────┘
 //
-// While it is preparing, the target makes a standby from its image. From the cut on, its lanes
-// accept only the messages before the cut. It is draining when all those are in its lanes, and gets
-// its GoAway when the lanes are empty. A move that fails sends GoAway at once; the client's next
-// session then begins with a gap.
+// While the move is preparing, the target builds a standby from the session's image. From the cut
+// on, the session's lanes accept only the messages before the cut. Draining begins when all of
+// these are in the lanes, and the client gets its GoAway when the lanes are empty. A move that
+// fails sends GoAway at once; the client's next session then begins with a gap.
 //
 // Threads: Confined to the session's reactor. Ownership: by its session.
 #pragma once
@@ -34,7 +34,7 @@ struct MovePlan {
   // When the move may begin, and when it fails unless the session has been sent away.
   Instant due{};
   Instant latest{};
-  // Empty: any node that takes clients.
+  // The target's node id. If empty, any node that accepts clients.
   std::string target{};
 };
 
@@ -56,7 +56,7 @@ class MoveOut {
   // ---- for OutgoingMoves
 
   SessionImage Prepare(Cut cut, MoveTarget target);
-  // Queues a session that is preparing again. Fails with `why` after some attempts.
+  // Returns a preparing move to the queue. Fails with `why` after too many attempts.
   void Retry(MoveResult why);
   void CutOff();
   void Drain();
@@ -76,7 +76,7 @@ class MoveOut {
   void set_cargo(std::string cargo) { cargo_ = std::move(cargo); }
   // May destroy this object.
   void OnFlushed(Instant now);
-  // Before the session leaves its subscriptions.
+  // Call before the session removes its subscriptions.
   void OnSessionEnds();
 
  private:
@@ -84,7 +84,7 @@ class MoveOut {
   void GiveUp(Instant now);
   void Report(MoveResult result);
   void SubscribeDeferred();
-  // Lets the session go on here, and destroys this object.
+  // Keeps the session on this node, and destroys this object.
   void Stay();
 
   Session& session_;
@@ -95,7 +95,7 @@ class MoveOut {
   Stage stage_ = Stage::kQueued;
   int attempts_ = 0;
   std::optional<MoveResult> failure_;
-  // The present stage fails then.
+  // The deadline of the current stage.
   Instant until_;
   uint64_t frames_ = 0;
   std::map<uint32_t, std::function<void()>> deferred_;

@@ -26,7 +26,7 @@ size_t ImageBytesOf(const Session& session) {
 }
 
 template <class Call>
-void TellMover(Node& node, Call call) {
+void PostToMover(Node& node, Call call) {
   node.control(0, [&moves = node.moves, call = std::move(call)](Broker&) mutable {
     if (moves.mover != nullptr) call(*moves.mover);
   });
@@ -43,7 +43,7 @@ void OutgoingMoves::Add(Session& session, MovePlan plan) {
 }
 
 void OutgoingMoves::Begin() {
-  TellMover(host_.context.node, [](SessionMover& mover) { mover.OnMovesDue(); });
+  PostToMover(host_.context.node, [](SessionMover& mover) { mover.OnMovesDue(); });
 }
 
 void OutgoingMoves::CancelQueued() {
@@ -72,9 +72,9 @@ void OutgoingMoves::Leave(const MoveOut& move) {
 }
 
 void OutgoingMoves::Report(EndedMove move) {
-  // The mover takes it back.
+  // The mover decrements the counter again.
   ++host_.context.node.moves.outgoing;
-  TellMover(host_.context.node, [move = std::move(move)](SessionMover& mover) mutable {
+  PostToMover(host_.context.node, [move = std::move(move)](SessionMover& mover) mutable {
     mover.OnMoveEnded(std::move(move));
   });
 }
@@ -82,7 +82,7 @@ void OutgoingMoves::Report(EndedMove move) {
 // ---- waves
 
 template <class Visit>
-void OutgoingMoves::ForEachOfWave(Stage stage, const Visit& visit) {
+void OutgoingMoves::ForEachInWave(Stage stage, const Visit& visit) {
   for (const std::string& key : wave_) {
     const auto found = moves_.find(key);
     if (found != moves_.end() && found->second->stage() == stage) visit(*found->second);
@@ -118,22 +118,22 @@ void OutgoingMoves::Fail(const std::string& key, MoveResult why) {
 
 void OutgoingMoves::FailWave(MoveResult why) {
   for (const Stage stage : {Stage::kPreparing, Stage::kCut}) {
-    ForEachOfWave(stage, [why](MoveOut& move) { move.Fail(why); });
+    ForEachInWave(stage, [why](MoveOut& move) { move.Fail(why); });
   }
 }
 
 void OutgoingMoves::RetryWave(MoveResult why) {
-  ForEachOfWave(Stage::kPreparing, [why](MoveOut& move) { move.Retry(why); });
+  ForEachInWave(Stage::kPreparing, [why](MoveOut& move) { move.Retry(why); });
 }
 
 bool OutgoingMoves::CutWave(Cut cut) {
-  // The lanes may have had a message behind the cut, which the standby has, too.
+  // The lanes may already have accepted a message after the cut, which the standby also has.
   if (host_.context.node.cut.Get() >= cut && !Mutated(Mutant::kCutBehindTheNumber)) {
     RetryWave(MoveResult::kNodeUnreachable);
     return false;
   }
   bool has_any = false;
-  ForEachOfWave(Stage::kPreparing, [&has_any](MoveOut& move) {
+  ForEachInWave(Stage::kPreparing, [&has_any](MoveOut& move) {
     move.CutOff();
     has_any = true;
   });
@@ -141,11 +141,11 @@ bool OutgoingMoves::CutWave(Cut cut) {
 }
 
 void OutgoingMoves::DrainWave() {
-  ForEachOfWave(Stage::kCut, [](MoveOut& move) { move.Drain(); });
+  ForEachInWave(Stage::kCut, [](MoveOut& move) { move.Drain(); });
 }
 
 void OutgoingMoves::OnCutCrossed(Cut stamp, Cut earlier) {
-  ForEachOfWave(Stage::kCut, [&](MoveOut& move) {
+  ForEachInWave(Stage::kCut, [&](MoveOut& move) {
     if (stamp < move.id().cut && move.id().cut <= earlier) move.Fail(MoveResult::kLoss);
   });
 }

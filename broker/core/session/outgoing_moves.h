@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The sessions of one reactor that move to other nodes. They go in waves, one wave at a time, and
-// the sessions of a wave share a cut. cluster::MoveSender leads each wave through its steps.
+// The sessions of one reactor that move to other nodes. Sessions move in waves, one wave at a time,
+// and the sessions of a wave share a cut. cluster::MoveSender drives each wave through its steps.
 //
 // Threads: Confined to its reactor. Ownership: by Sessions; each MoveOut belongs to its session.
 #pragma once
@@ -21,18 +21,18 @@ namespace belfry::core {
 
 class OutgoingMoves {
  public:
-  // The filters of a session may take so much, with 32 bytes for each. A larger one gets a gap.
+  // The maximum size of a session's filters, plus 32 bytes for each. A larger session gets a gap.
   static constexpr size_t kImageBytesMax = 8 << 20;
 
   explicit OutgoingMoves(SessionHost& host) : host_(host) {}
   OutgoingMoves(const OutgoingMoves&) = delete;
   OutgoingMoves& operator=(const OutgoingMoves&) = delete;
 
-  // Queues the session, unless it is moving already. Its sink gets SendAwayTo or SendGoAway in the
-  // end. Call Begin after the last.
+  // Queues the session, unless it is already moving. Its sink eventually gets SendAwayTo or
+  // SendGoAway. Call Begin after the last Add.
   void Add(Session& session, MovePlan plan);
   void Begin();
-  // The node is back in service, so clients that are only queued stay.
+  // Cancels the client moves that are still queued. Call when the node is back in service.
   void CancelQueued();
   // Counts a session that leaves without a move.
   void ReportNoTarget(const Session& session);
@@ -40,7 +40,7 @@ class OutgoingMoves {
   bool IsUnderWay(const std::string& key) const {
     return moves_.contains(key) || counted_.contains(key);
   }
-  // Tells the target of a move that has ended whole to discard its standby.
+  // Tells the target of a completed (kWhole) move to discard its standby.
   void Revoke(const std::string& key, std::string target);
 
   // ---- the steps of a wave
@@ -54,13 +54,14 @@ class OutgoingMoves {
   // Returns false, and retries the wave, if the node's cut number has reached `cut` already.
   bool CutWave(Cut cut);
   void DrainWave();
-  // The target of that move counts its subscribers now.
+  // Call when the move's target counts the session's subscribers.
   void StopCounting(const std::string& key);
 
-  // A record before this cut has followed one behind it, in one topic.
+  // Fails the moves whose cut was crossed: in one topic, a record before the cut (`stamp`) has
+  // followed a record after it (`earlier`).
   void OnCutCrossed(Cut stamp, Cut earlier);
   void Tick();
-  // Before the node stops.
+  // Call before the node stops.
   void Close();
 
  private:
@@ -71,14 +72,14 @@ class OutgoingMoves {
   void KeepCounting(const std::string& key, const SubscriptionSet& subscriptions);
   void Report(EndedMove move);
   template <class Visit>
-  void ForEachOfWave(MoveOut::Stage stage, const Visit& visit);
+  void ForEachInWave(MoveOut::Stage stage, const Visit& visit);
 
   SessionHost& host_;
   // By MoveId::key.
   std::map<std::string, MoveOut*> moves_;
   std::vector<std::string> wave_;
-  // The filters of sessions that have left. They count as subscribers until the next node's do, so
-  // that no request finds nobody there.
+  // The filters of sessions that have left. They count as subscribers until the target counts them,
+  // so that no request fails for lack of a subscriber.
   std::map<std::string, std::vector<Filter>> counted_;
   size_t next_target_ = 0;
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Where the sessions of one reactor live: what they need of its broker, and the lists in which they
-// enter themselves.
+// The environment of one reactor's sessions: the parts of the broker that they use, and the lists
+// in which they register themselves.
 //
 // Threads: Confined to its reactor. Ownership: by Sessions; owns no session.
 #pragma once
@@ -34,21 +34,23 @@ struct SessionHost {
   LaneBounds lane_bounds;
   Leftovers leftovers{context, router};
 
-  // All that live here, parked ones included, in no order.
+  // All sessions of this reactor, including parked ones, in no particular order.
   std::vector<Session*> sessions{};
-  // Those that have a number, and are not over.
+  // The sessions that have an id and have not ended.
   absl::btree_map<SessionId, Session*> by_id{};
   SessionNames by_name{};
   Departures departures{};
-  // With something to do at the end of this turn, and those of which the turn has come. Null: gone.
+  // The sessions to flush at the end of this turn, and the sessions being flushed now. An entry is
+  // null if its session is gone.
   std::vector<Session*> touched{};
   std::vector<Session*> flushing{};
-  // Of a frame that is being made; kept for its capacity.
+  // Holds the parcels of the frame being built. Reused to avoid allocations.
   std::vector<Parcel> scratch{};
-  // Writes the sinks' output to their sockets, in the midst of a large flush. If it returns false,
-  // the other sessions wait for the next turn, which it has requested. Unset: nothing is written.
+  // Writes the sinks' output to their sockets during a large flush. If it returns false, the
+  // remaining sessions wait for the next turn, which it has requested. If unset, nothing is
+  // written.
   std::function<bool()> write_out{};
-  // Delivered since the last flush ended, or since write_out.
+  // The bytes delivered since the last flush ended, or since the last write_out.
   size_t unwritten_bytes = 0;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What passes between two nodes when a session moves (ADR 0042): first its image, from which the
-// target makes a standby session, and in the end the result.
+// The data that two nodes exchange when a session moves (ADR 0042): first the session's image, from
+// which the target builds a standby session, and finally the result.
 //
 // Threads: values.
 #pragma once
@@ -22,7 +22,7 @@ namespace belfry::core {
 
 struct MoveTarget {
   std::string node_id{};
-  // Where clients reach it.
+  // The address at which clients reach the node.
   std::string address{};
 };
 
@@ -40,7 +40,7 @@ struct SessionImage {
     uint32_t id = 0;
     Filter filter;
     OverflowPolicy policy = OverflowPolicy::kDropOldest;
-    // It has a start, and resumes its replay topics by position.
+    // True if the subscription has a start, and resumes its replay topics by position.
     bool is_replay = false;
   };
 
@@ -49,7 +49,7 @@ struct SessionImage {
   std::string principal{};
   std::string client_id{};
   uint64_t incarnation = 0;
-  // Only its names. None: the session has no login.
+  // Holds only the identity's names. Empty if the session has no login.
   std::optional<rights::Identity> identity{};
   std::vector<Subscription> subscriptions{};
   OwedGaps owed_gaps{};
@@ -57,7 +57,7 @@ struct SessionImage {
 
 struct EndedMove {
   MoveId id;
-  // Empty: none was chosen.
+  // Empty if no target was chosen.
   std::string target{};
   MoveResult result = MoveResult::kCancelled;
   // With kWhole: the numbered frames that hold all messages before the cut, the subscriptions of

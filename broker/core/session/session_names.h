@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Finds the sessions of a reactor by the name of their client or user (client_names.h). It holds
-// only hashes, so the caller checks what it finds.
+// Finds the sessions of a reactor by client name or user name (client_names.h). The index holds
+// only hashes, so the caller must verify each match.
 //
 // Threads: Confined to its reactor.
 #pragma once
@@ -21,7 +21,7 @@ namespace belfry::core {
 
 class SessionNames {
  public:
-  // 0: there is no such name.
+  // A hash is 0 if the session lacks that name.
   using Hashes = std::array<uint64_t, 3>;
 
   Hashes Add(SessionId session, std::string_view client_id, std::string_view address,
@@ -37,7 +37,7 @@ class SessionNames {
     for (const uint64_t hash : hashes) entries_.erase({hash, session});
   }
 
-  // The one with the next greater number; 0: there is none.
+  // Returns the lowest session id above `after` that has this name, or 0 if there is none.
   SessionId Next(std::string_view name, SessionId after) const {
     const uint64_t hash = HashOf(name);
     const auto next = entries_.upper_bound({hash, after});

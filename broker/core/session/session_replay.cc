@@ -26,7 +26,7 @@ std::optional<SessionReplay::Sent> SessionReplay::SendNext(SentFrames& sent, Ses
     ReplayLane& lane = *found->second;
     lane.set_noted(false);
     if (!lane.ready()) {
-      // Its queue was given up.
+      // The lane's queue was dropped.
       lane.Pump();
       continue;
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What has gone wrong for a session, for operators who ask why its client misses messages.
+// A session's recent failures, for operators who ask why its client misses messages.
 //
 // Threads: Confined to its session's reactor.
 #pragma once
@@ -24,24 +24,24 @@ struct RefusedSubscription {
 
 struct SessionTrail {
   static constexpr size_t kRefusalsMax = 8;
-  // For so long a loss is recent: long enough for a person to look.
+  // How long a loss counts as recent: long enough for an operator to look.
   static constexpr Duration kRecent = std::chrono::minutes(1);
 
   static bool IsRecent(Instant loss, Instant now) {
     return loss != Instant() && now - loss <= kRecent;
   }
 
-  // When messages were last lost in its lanes, on a link from a peer, and in the client. Zero:
-  // never.
+  // When messages were last lost in the session's lanes, on a link from a peer, and in the client.
+  // Zero means never.
   Instant dropped_at{};
   Instant link_loss_at{};
   Instant client_dropped_at{};
-  // As the client reports them. None: it does not.
+  // The counts that the client reports. `client_queued` is empty if the client reports none.
   std::optional<uint64_t> client_queued{};
   uint64_t client_dropped = 0;
-  // The latest last.
+  // The latest refused subscriptions, oldest first.
   std::vector<RefusedSubscription> refusals{};
-  // Why its connection has ended, for people. Empty: it has not, or it has broken.
+  // Why the connection ended, in words for operators. Empty if it is still open or simply broke.
   std::string left_because{};
 };
 

@@ -30,7 +30,7 @@ Sessions::Sessions(BrokerContext& context, Router& router, Ingress& ingress,
 Sessions::~Sessions() {
   standbys_->Close();
   parked_places_.clear();
-  parked_.clear();  // each takes itself out
+  parked_.clear();  // each session unregisters itself
   BELFRY_CHECK(host_.sessions.empty());
 }
 
@@ -88,7 +88,7 @@ void Sessions::Park(std::unique_ptr<Session> session) {
   const bool may_return = !session->retired() && !session->options().resume_token.empty() &&
                           context_.limits.grace.count() > 0 && context_.limits.parked_max > 0 &&
                           leaving_ == ErrorCode::kNone;
-  if (!may_return) return;  // it goes here
+  if (!may_return) return;  // destroys the session
   if (parked_.size() >= context_.limits.parked_max) GiveUpFirstParked();
   const SessionId id = session->id();
   session->Park(context_.now());
@@ -162,7 +162,7 @@ bool Sessions::Flush() {
     Session* const session = *next;
     if (session == nullptr) continue;
     session->FlushTouched(now);
-    // An overflow has ended it while it waited.
+    // A queue overflow has ended the session while it was parked.
     if (session->retired() && session->parked()) Unpark(session->id());
   }
   host_.flushing.clear();
@@ -191,7 +191,7 @@ void Sessions::GoAway(ErrorCode reason, Duration window) {
   leaving_ = reason;
   window_ = window;
   for (size_t i = 0; i < host_.sessions.size(); ++i) {
-    // Slots, so that a node's sessions do not all arrive elsewhere at once.
+    // Stagger the sessions, so that they do not all arrive at other nodes at once.
     const auto place = static_cast<int64_t>(i);
     const Duration slot = window * place / static_cast<int64_t>(host_.sessions.size());
     Session& session = *host_.sessions[i];

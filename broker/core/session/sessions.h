@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The sessions of one reactor: how they begin, wait for a client that is away, go on and end; whose
-// turn it is to send; and what they give up when the node runs out of memory.
+// Manages the sessions of one reactor: opens, parks, resumes and ends them, flushes their output,
+// and sheds their memory when the node runs out.
 //
 // Threads: Confined to its reactor. Ownership: attended sessions belong to their streams and are
 // gone before it; parked sessions are its own.
@@ -31,8 +31,8 @@ class Standbys;
 
 class Sessions {
  public:
-  // `end_elsewhere`: a session of another reactor, of which the client has a newer incarnation
-  // here.
+  // `end_elsewhere` ends a session on another reactor when a newer incarnation of its client
+  // connects here.
   Sessions(BrokerContext& context, Router& router, Ingress& ingress, ReplayLanes& replay_lanes,
            const LaneBounds& lane_bounds,
            std::function<void(const SessionDirectory::Place&)> end_elsewhere);
@@ -61,12 +61,12 @@ class Sessions {
   Session* Find(SessionId id) const;
   void set_lane_bounds(const LaneBounds& bounds);
 
-  // Those that were touched in this turn send what they have. False: some wait for the next turn.
+  // Flushes the sessions touched in this turn. Returns false if some must wait for the next turn.
   bool Flush();
-  // About once a second.
+  // Call about once a second.
   void Tick();
   void OnUnknownLoss(const PeerLoss& loss);
-  // Gives up this reactor's part of what the node has too much.
+  // Frees this reactor's share of the node's excess memory.
   void ShedMemory();
 
  private:
@@ -75,7 +75,7 @@ class Sessions {
   void EndSuperseded(const SessionDirectory::Place& older);
   std::unique_ptr<Session> Unpark(SessionId id);
   void EndFirstParked();
-  // Before its grace is over.
+  // Ends the longest-parked session before its grace period is over.
   void GiveUpFirstParked();
   void EndOverdue(Instant now);
   size_t QueuedBytes() const;
@@ -88,13 +88,14 @@ class Sessions {
   Duration window_{0};
   const std::unique_ptr<OutgoingMoves> outgoing_moves_;
   const std::unique_ptr<Standbys> standbys_;
-  // In the order in which they were parked, which is the order in which their graces end.
+  // In the order of parking, which is also the order in which the grace periods end.
   std::list<std::unique_ptr<Session>> parked_;
   absl::flat_hash_map<SessionId, std::list<std::unique_ptr<Session>>::iterator> parked_places_;
-  // What was charged, and how often the rest had been observed, when memory was shed last.
+  // The charged bytes, and the number of observations of the remaining memory, at the last
+  // ShedMemory.
   size_t shed_charged_ = 0;
   uint64_t shed_observation_ = 0;
-  // Kept for its capacity.
+  // Reused to avoid allocations.
   std::vector<std::pair<Session*, ErrorCode>> closing_;
 };
 

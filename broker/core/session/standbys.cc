@@ -12,12 +12,12 @@
 namespace belfry::core {
 namespace {
 
-// Longer than the other node waits for all steps of a move.
+// Longer than the source node waits for all steps of a move.
 constexpr Duration kUnreleasedMax = std::chrono::seconds(10);
 constexpr Duration kUnclaimedMax = std::chrono::seconds(5);
 // A client that has gone to another node counts twice for this long.
 constexpr Duration kCountedFor = std::chrono::seconds(1);
-// The other node waits up to two times half a second for its peers before it releases a standby.
+// The source node waits up to twice half a second for its peers before it releases a standby.
 constexpr Duration kClientWaitMax = std::chrono::milliseconds(1500);
 
 }  // namespace
@@ -27,7 +27,7 @@ DestinationId Standbys::ReactorOf(const Node& node, std::string_view key, bool i
   return static_cast<DestinationId>(internal ? reactors - 1 : (Fnv1a(key) >> 16) % reactors);
 }
 
-// ---- from the other node
+// ---- from the source node
 
 std::unique_ptr<Session> Standbys::Open(SessionImage image) {
   BrokerContext& context = host_.context;
@@ -97,7 +97,7 @@ void Standbys::FinishPreparations() {
 
 void Standbys::Release(EndedMove move, uint64_t links) {
   const auto place = standbys_.find({move.id.internal, move.id.key});
-  // Without a cut, it revokes whichever attempt is here.
+  // A move without a cut revokes whichever attempt is here.
   if (place == standbys_.end() || (move.id.cut != 0 && move.id.cut != place->second.cut)) {
     if (move.result != MoveResult::kWhole) host_.context.node.moves.Count(move.result);
     return;

@@ -42,19 +42,19 @@ TEST(Access, ShowsTheRulesOfAUser) {
               ElementsAre("rooms.> user", "lobby user", "not rooms.staff user"));
 }
 
-TEST(Access, DoesNotShowWhatATokenHasGivenUp) {
+TEST(Access, OmitsRulesThatAnotherLayerNarrows) {
   const auto issuer = Layer("issuer", {"rooms.>", "lobby"}, {"rooms.staff"});
   EXPECT_THAT(RulesOf({issuer, Layer("token", {"rooms.1"})}), ElementsAre("rooms.1 token"));
   EXPECT_THAT(RulesOf({issuer, Layer("token", {"rooms.*"})}),
               ElementsAre("rooms.* token", "not rooms.staff issuer"));
-  // Nor what the issuer does not permit.
+  // The rules that the issuer does not permit are omitted, too.
   EXPECT_THAT(RulesOf({issuer, Layer("token", {"orders", ">"})}),
               ElementsAre("rooms.> issuer", "lobby issuer", "not rooms.staff issuer"));
   EXPECT_THAT(RulesOf({issuer, Layer("token", {"orders"})}), IsEmpty());
   EXPECT_THAT(RulesOf({issuer, Layer("token", {})}), IsEmpty());
 }
 
-// What both permit is a part of each.
+// The effective permission is the intersection of the two rules.
 TEST(Access, ShowsBothRulesWhereNeitherIsTheNarrower) {
   EXPECT_THAT(RulesOf({Layer("issuer", {"rooms.*.in"}), Layer("token", {"rooms.1.*"})}),
               ElementsAre("rooms.*.in issuer", "rooms.1.* token"));

@@ -55,8 +55,8 @@ struct Shape {
   Topics topics;     // that match
 };
 
-// One segment more than any filter has, so that ">" reaches further than "*"; "x" and "xy" stand
-// for what no filter names.
+// Topics have up to one segment more than any filter, so that ">" reaches further than "*". "x" and
+// "xy" stand for segments that no filter names.
 std::vector<std::string> AllTopics() {
   std::vector<std::string> all = {"a", "b", "x", "xy"};
   for (size_t i = 0; all.size() < kTopics; ++i) {
@@ -98,7 +98,7 @@ struct ModelRules {
   std::vector<const Shape*> allow;
   std::vector<const Shape*> deny;
 
-  // One rule permits all, and nothing is denied.
+  // Returns true if one rule permits all wanted topics, and no rule denies any.
   bool Permit(const Topics& wanted) const {
     for (const Shape* rule : deny) {
       if ((rule->topics & wanted).any()) return false;
@@ -145,7 +145,8 @@ TEST(Grants, AgreeWithAModelThatKnowsEveryTopic) {
     const Shape& wanted = shapes[random() % shapes.size()];
     const bool filter_may = grants.Decide(Right::kSubscribe, wanted.filter).allowed;
     const bool model_may = model.Permit(wanted.topics);
-    // Never too much; of patterns only the beginning is understood.
+    // Grants never permits more than the model. It may permit less, because it analyzes only the
+    // prefix of a glob.
     ASSERT_LE(filter_may, model_may) << FormatFilter(wanted.filter) << " in round " << round;
     if (wanted.filter.kind == FilterKind::kWildcard && !model.has_glob()) {
       ASSERT_EQ(filter_may, model_may) << FormatFilter(wanted.filter) << " in round " << round;

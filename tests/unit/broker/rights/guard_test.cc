@@ -68,7 +68,7 @@ TEST(Guard, ReportsEachRefusalWithItsRule) {
 TEST(Guard, FollowsReloads) {
   UsersInForce users;
   Guard guard(std::make_shared<Login>(users, Identity{.user = "chat"}));
-  // Nobody has users yet.
+  // The node has no users yet.
   EXPECT_TRUE(guard.AuthorizePublish("orders"));
   users.Set(ChatMayPublish({"rooms.>"}));
   EXPECT_FALSE(guard.AuthorizePublish("orders"));
@@ -87,7 +87,7 @@ TEST(Guard, FollowsReloads) {
   EXPECT_EQ(guard.access()->user(), "");
 }
 
-TEST(Guard, BoundsWhatTheUserSendsOverAllItsConnections) {
+TEST(Guard, AppliesRateLimitsAcrossAllConnectionsOfAUser) {
   Refusals refusals;
   UsersInForce users(&refusals);
   config::Config config;
@@ -100,7 +100,7 @@ TEST(Guard, BoundsWhatTheUserSendsOverAllItsConnections) {
   Guard other(std::make_shared<Login>(users, Identity{.user = "other"}));
   EXPECT_TRUE(one.TakeRate(40, clock));
   EXPECT_TRUE(two.TakeRate(40, clock));
-  // Takes nothing of the third message.
+  // The refused third message does not count toward the publish rate.
   EXPECT_FALSE(one.TakeRate(40, clock));
   EXPECT_TRUE(one.TakeRate(0, clock));
   EXPECT_FALSE(one.TakeRate(0, clock));
@@ -111,7 +111,7 @@ TEST(Guard, BoundsWhatTheUserSendsOverAllItsConnections) {
   EXPECT_TRUE(two.TakeRate(40, clock));
 }
 
-TEST(Guard, RemembersMoreTopicsThanItKeeps) {
+TEST(Guard, DecidesCorrectlyForMoreTopicsThanItsCacheHolds) {
   UsersInForce users;
   users.Set(ChatMayPublish({"rooms.*"}));
   Guard guard(std::make_shared<Login>(users, Identity{.user = "chat"}));

@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-TEST(Rate, IsRegainedEvenly) {
+TEST(Rate, RefillsEvenly) {
   Rate rate;
   Instant now{milliseconds(5000)};
   EXPECT_TRUE(rate.Take(10, 10, now));
@@ -26,7 +26,7 @@ TEST(Rate, IsRegainedEvenly) {
   EXPECT_FALSE(rate.Take(1, 10, now));
 }
 
-TEST(Rate, LetsWhatIsLargerThanASecondPassAlone) {
+TEST(Rate, AllowsAnAmountAboveTheCapacityOnlyWhenFull) {
   Rate rate;
   Instant now{milliseconds(5000)};
   EXPECT_TRUE(rate.Take(30, 10, now));
@@ -36,7 +36,7 @@ TEST(Rate, LetsWhatIsLargerThanASecondPassAlone) {
   EXPECT_TRUE(rate.Take(30, 10, now));
 }
 
-TEST(Rate, ForgetsAnOldLimit) {
+TEST(Rate, StartsFullWhenTheLimitChanges) {
   Rate rate;
   const Instant now{milliseconds(5000)};
   EXPECT_TRUE(rate.Take(100'000, 10, now));
@@ -73,7 +73,7 @@ TEST_F(ShareTest, CountsForAllConnectionsOfAUser) {
   }
   EXPECT_EQ(Has("chat"), 0u);
   EXPECT_TRUE(one.TryAdd(LoginOf("chat")));
-  // Its client logs in as somebody else.
+  // The client logs in as another user.
   one.Follow(LoginOf("shop"));
   EXPECT_EQ(Has("chat"), 0u);
   EXPECT_EQ(Has("shop"), 1u);
@@ -86,7 +86,7 @@ TEST_F(ShareTest, HasNoLimitWithoutALogin) {
   share.Clear();
 }
 
-TEST(UsageTable, ForgetsUsersWhoHaveNothing) {
+TEST(UsageTable, DropsUnreferencedUsers) {
   UsageTable table;
   const std::shared_ptr<Usage> kept = table.Of("kept");
   const std::weak_ptr<Usage> forgotten = table.Of("forgotten");

@@ -40,7 +40,7 @@ TEST(Users, WithoutUsersEverybodyMayDoEverything) {
   EXPECT_TRUE(MayPublish(access, "a"));
 }
 
-TEST(Users, HaveTheirRightsAndThoseOfTheirGroups) {
+TEST(Users, HaveTheirOwnPermissionsAndThoseOfTheirRoles) {
   const Users users(TwoUsers(), /*anonymous=*/true);
   const auto chat = users.Of({.user = "chat"});
   EXPECT_TRUE(MayPublish(chat, "inbox.chat.1"));
@@ -51,7 +51,7 @@ TEST(Users, HaveTheirRightsAndThoseOfTheirGroups) {
   EXPECT_FALSE(chat->Has(Right::kSubscribe));
 }
 
-TEST(Users, HaveTheirLimitsOrTheHighestOfTheirGroups) {
+TEST(Users, HaveTheirOwnLimitsOrTheHighestOfTheirRoles) {
   config::Config config;
   config.groups = {{.name = "small"}, {.name = "large"}};
   config.groups[0].grants.limits = {.connections = 1, .subscriptions = 5};

@@ -43,7 +43,7 @@ class DeliveryTimerTest : public testing::Test {
   std::vector<std::unique_ptr<Session>> sessions_;
 };
 
-TEST_F(DeliveryTimerTest, TheLastDeliveryCounts) {
+TEST_F(DeliveryTimerTest, MeasuresTheLatencyUpToTheLastDelivery) {
   Subscribe(0);
   Subscribe(1);
   sinks_[1].set_writable(false);
@@ -60,9 +60,9 @@ TEST_F(DeliveryTimerTest, TheLastDeliveryCounts) {
   EXPECT_EQ(node_.node.delivery_delays.counts()[6], 1u) << "up to 10 ms";
 }
 
-TEST_F(DeliveryTimerTest, MessagesThatTravelTogetherAreOne) {
+TEST_F(DeliveryTimerTest, MessagesOfOneParcelCountAsOneSample) {
   Subscribe(0);
-  // It takes them one by one.
+  // A conflating lane splits the group into records.
   Subscribe(1, OverflowPolicy::kConflate);
   Publish(3);
   node_.clock.Advance(milliseconds(2));

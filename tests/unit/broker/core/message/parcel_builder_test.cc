@@ -15,7 +15,7 @@ namespace {
 
 using testing::ElementsAre;
 
-// "key=payload" of each message.
+// Returns "key=payload" for each message.
 std::vector<std::string> MessagesOf(const Parcel& parcel) {
   std::vector<std::string> messages;
   ForEachMessage(parcel, [&](std::string_view encoded) {
@@ -67,7 +67,7 @@ TEST_F(ParcelBuilderTest, AGroupTakenApartHasTheSameMessages) {
   EXPECT_EQ(parcel.group().records().data(), parcel.group().records().data());
 }
 
-// Reactors share groups, and each may be the first to take one apart.
+// Reactors share groups, and any of them may be the first to split one.
 TEST_F(ParcelBuilderTest, ThreadsThatTakeAGroupApartGetTheSameRecords) {
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(Add(std::to_string(i)));
   const Parcel parcel = builder_.Take();
@@ -80,7 +80,7 @@ TEST_F(ParcelBuilderTest, ThreadsThatTakeAGroupApartGetTheSameRecords) {
   for (const Record* first : seen) EXPECT_EQ(first, seen.front());
 }
 
-TEST_F(ParcelBuilderTest, LargeMessagesStayAlone) {
+TEST_F(ParcelBuilderTest, LargeMessagesAreNotGrouped) {
   const std::string large(5000, 'x');
   ASSERT_TRUE(Add(large));
   EXPECT_FALSE(Add("small"));
@@ -99,7 +99,7 @@ TEST_F(ParcelBuilderTest, AGroupFitsIntoAFrame) {
   EXPECT_GT(parcel.framed_bytes(), kFrameRecordBytesMax - 2 * payload.size());
 }
 
-TEST_F(ParcelBuilderTest, ChargesWhatItHoldsUntilItIsGone) {
+TEST_F(ParcelBuilderTest, AParcelIsChargedToTheBudgetUntilItIsDestroyed) {
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(Add("0123456789"));
   Parcel parcel = builder_.Take();
   EXPECT_GE(budget_.charged(), parcel.framed_bytes());

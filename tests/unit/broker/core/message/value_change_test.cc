@@ -40,13 +40,13 @@ TEST(ValueChange, IsReadFromHeaders) {
   EXPECT_FALSE(any->if_absent || any->if_value);
 }
 
-TEST(ValueChange, WhatCannotBeMeantIsRefused) {
+TEST(ValueChange, RejectsInvalidOrContradictoryHeaders) {
   EXPECT_FALSE(Of({{"belfry-if", "there"}}));
   EXPECT_FALSE(Of({{"belfry-if", ""}}));
   EXPECT_FALSE(Of({{"belfry-add", "1.5"}}));
   EXPECT_FALSE(Of({{"belfry-ttl", "0s"}}));
   EXPECT_FALSE(Of({{"belfry-ttl", "-5ms"}}));
-  // Both cannot hold.
+  // Two conditions contradict each other.
   EXPECT_FALSE(Of({{"belfry-if", "absent"}, {"belfry-if", "7f-12"}}));
 }
 

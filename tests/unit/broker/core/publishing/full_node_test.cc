@@ -47,7 +47,7 @@ class FullNodeTest : public testing::Test {
   uint64_t sequence_ = 0;
 };
 
-TEST_F(FullNodeTest, TheLargestTopicStopsGrowingAndOthersGoOn) {
+TEST_F(FullNodeTest, TheLargestTopicStopsGrowingWhileOthersAcceptPublishes) {
   FillLargeTopic();
   EXPECT_TRUE(Put("log.small", 0, 1000));
   EXPECT_TRUE(Put("live", 0, 1000));

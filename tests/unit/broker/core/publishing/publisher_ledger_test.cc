@@ -28,7 +28,7 @@ TEST_F(PublisherLedgerTest, ConnectionsOfOneHostWithoutASessionAreOnePublisher) 
   EXPECT_EQ(first->name.address, "10.0.0.1");
 }
 
-TEST_F(PublisherLedgerTest, ARateFollowsTheLastSeconds) {
+TEST_F(PublisherLedgerTest, RatesCoverOnlyTheLastSeconds) {
   const auto tally = ledger_.Open({.session = 1}, now_);
   for (int second = 0; second < 23; ++second) {
     for (int i = 0; i < 100; ++i) tally->counts.Add(10);
@@ -51,7 +51,7 @@ TEST_F(PublisherLedgerTest, PublishersThatHaveLeftAreBoundedAndThenForgotten) {
   EXPECT_EQ(ledger_.OfSession(1), stays.get());
 }
 
-TEST_F(PublisherLedgerTest, ATopicIsCountedOnlyWhileItIsAskedFor) {
+TEST_F(PublisherLedgerTest, AWatchExpiresUnlessItIsRenewed) {
   EXPECT_EQ(ledger_.Watched("t"), nullptr);
   const Instant began = ledger_.Watch("t", now_).began;
   Pass(PublisherLedger::kWatchedFor / 2);

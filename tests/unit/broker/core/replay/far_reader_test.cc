@@ -47,7 +47,7 @@ class HeldLog final : public MessageLog {
     done(std::move(answer));
   }
 
-  // Of the messages.
+  // The size of each message in the log.
   std::vector<size_t> sizes = std::vector<size_t>(1000, 10);
   std::vector<std::pair<ReadRequest, std::function<void(ReadAnswer)>>> reads;
 };
@@ -81,14 +81,14 @@ class FarReaderTest : public testing::Test {
   std::optional<ReadAnswer> answer_;
 };
 
-TEST_F(FarReaderTest, ASingleReadCostsOneRead) {
+TEST_F(FarReaderTest, DoesNotReadAheadForANonSequentialReader) {
   Ask(0);
   Answer(0);
   Ask(500);
   EXPECT_EQ(log_.reads.size(), 1U);
 }
 
-TEST_F(FarReaderTest, ASequentialReaderFindsItsNextChunkThere) {
+TEST_F(FarReaderTest, ReadsAheadForASequentialReader) {
   const Offset next = BeginToReadAhead();
   ASSERT_EQ(log_.reads.size(), FarReader::kAheadMax);
   Answer(0);

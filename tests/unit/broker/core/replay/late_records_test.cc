@@ -40,8 +40,8 @@ class LateRecordsTest : public testing::Test {
   }
 
   ReplicatedTopics catalog_;
-  ReplayCatalog* const of_node_ = &catalog_;
-  LateRecords late_{of_node_};
+  ReplayCatalog* const node_catalog_ = &catalog_;
+  LateRecords late_{node_catalog_};
   uint64_t interest_version_ = 5;
 };
 
@@ -77,7 +77,7 @@ TEST_F(LateRecordsTest, OffsetsThatALinkHasReportedGetNoSecondGap) {
   EXPECT_EQ(Check("a", {7, 5}).lost, 1U);
 }
 
-TEST_F(LateRecordsTest, ARestoredLogMayHaveOldMessages) {
+TEST_F(LateRecordsTest, OlderMessagesOfARestoredLogAreNotLate) {
   EXPECT_FALSE(IsLate("a", {1, 9}, 200));
   EXPECT_FALSE(IsLate("a", {2, 0}, 100));
 }

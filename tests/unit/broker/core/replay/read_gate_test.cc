@@ -13,7 +13,7 @@
 namespace belfry::core {
 namespace {
 
-// Readers of a message that fills half of the gate.
+// Several readers of one message that fills half of the gate.
 class ReadGateTest : public testing::Test {
  protected:
   static constexpr size_t kLimit = 8 << 20;

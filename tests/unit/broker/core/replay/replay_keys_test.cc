@@ -24,7 +24,7 @@ class ReplayKeysTest : public ReplayCase {
     Send("other", 1);
     Seen();
   }
-  // Each in a turn of its own.
+  // Publishes each message in a separate turn.
   void Send(const std::string& key, int count) {
     for (int i = 0; i < count; ++i) {
       PublishKey("log.a", key, key);
@@ -85,7 +85,7 @@ TEST_F(ReplayKeysTest, EachReaderHearsItsPositionAfterAThousandOtherKeys) {
   EXPECT_THAT(Seen(), testing::ElementsAre("lane 5: passed log.a@1501"));
 }
 
-TEST_F(ReplayKeysTest, AKeyThatIsAddedBeginsWhereTheTopicIs) {
+TEST_F(ReplayKeysTest, AnAddedKeyBeginsAtTheHeadOfTheTopic) {
   SubscribeAndSkip();
   Send("c", 5);
   Subscribe(kTopic, Start(At::kNow), 1, {.more = {"c"}});
@@ -136,7 +136,7 @@ TEST_F(ReplayKeysTest, AKeyWhoseHintWasLostComesFromTheLog) {
   EXPECT_THAT(Seen(), testing::ElementsAre("lane 5: log.a=b@13"));
 }
 
-TEST_F(ReplayKeysTest, ReadersThatSkipMayLeave) {
+TEST_F(ReplayKeysTest, ParkedReadersCanUnsubscribeOrDisconnect) {
   SubscribeAndSkip();
   Send("other", 5);
   session_->Unsubscribe(1);
@@ -150,7 +150,7 @@ TEST_F(ReplayKeysTest, ReadersThatSkipMayLeave) {
   EXPECT_THAT(Seen(), testing::IsEmpty());
 }
 
-TEST_F(ReplayKeysTest, TheLastOfAKeyAreCountedAmongItsOwn) {
+TEST_F(ReplayKeysTest, LastMatchingCountsOnlyMessagesWithTheSelectedKey) {
   Send("a", 3);
   Send("other", 700);
   Subscribe(kTopic, Start(At::kLastMatching, 2), 1, {.more = {"a"}});
@@ -158,7 +158,7 @@ TEST_F(ReplayKeysTest, TheLastOfAKeyAreCountedAmongItsOwn) {
                                            "lane 4: log.a=a@1", "lane 4: log.a=a@2"));
 }
 
-TEST_F(ReplayKeysTest, CaughtUpComesOnceBetweenHistoryAndNews) {
+TEST_F(ReplayKeysTest, CaughtUpComesOnceBetweenHistoryAndLiveMessages) {
   Send("a", 2);
   ReplayStart start = Start(At::kEarliest);
   start.wants_caught_up = true;
