@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Tasks that are to run at a given time.
+// Tasks that are scheduled to run at a given time.
 //
 // Threads: Confined to its owner.
 #pragma once

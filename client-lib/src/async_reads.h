@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The reads that no thread waits for. Each needs a connection, so only a few run at a time, and the
-// others wait in order.
+// Runs asynchronous reads. Each read needs a connection, so only a few run at a time, and the
+// others are queued in order.
 //
 // Threads: Thread-safe. `Done` runs on the event loop, or inside Start, Close or a cancellation.
-// Ownership: shared with the reads that run.
+// Ownership: shared with the running reads.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ namespace belfry::client {
 class AsyncReads : public std::enable_shared_from_this<AsyncReads> {
  public:
   static constexpr size_t kRunningMax = 16;
-  // `count`: FetchResult::messages.
+  // `count` is FetchResult::messages.
   using Done = std::function<void(History history, uint64_t count)>;
 
   explicit AsyncReads(std::shared_ptr<ReadRoutes> routes) : routes_(std::move(routes)) {}
@@ -43,7 +43,7 @@ class AsyncReads : public std::enable_shared_from_this<AsyncReads> {
 
   const std::shared_ptr<ReadRoutes> routes_;
   Mutex mutex_;
-  // A read is in one of them until its Done is called.
+  // A read stays in one of these two maps until its Done is called.
   Reads waiting_ BELFRY_GUARDED_BY(mutex_);
   Reads running_ BELFRY_GUARDED_BY(mutex_);
   uint64_t last_id_ BELFRY_GUARDED_BY(mutex_) = 0;

@@ -66,7 +66,8 @@ void Claim::Release() {
   OnEnded(Error());
   const auto core = core_.lock();
   if (core == nullptr) return;
-  // First, so that no callback works under a lease that another client has already.
+  // Wait for running callbacks before the release, so that none works under a lease that another
+  // client already holds.
   if (!core->InsideCallback()) {
     const std::lock_guard calls(calling_);
     const std::lock_guard announcements(announcing_);
@@ -124,7 +125,7 @@ void Claim::OnLost(const Error& why) {
 }
 
 void Claim::RunLost(const Error& why) {
-  // on_lost may throw.
+  // Runs even if on_lost throws.
   const absl::Cleanup go_on = [this] {
     uint64_t grant = 0;
     {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One call of Join or Acquire: what a Hold shows of it, and the application's callbacks.
-// HeldValues decides, and reports here.
+// The state of one call of Join or Acquire, as its Hold reports it, and the application's
+// callbacks. HeldValues drives the state changes.
 //
 // Threads: Thread-safe. Ownership: shared by the Hold and by HeldValues.
 #pragma once
@@ -44,33 +44,36 @@ class Claim : public std::enable_shared_from_this<Claim> {
 
   // ---- for the Hold
   bool WaitUntilHeld(std::chrono::milliseconds timeout) const;
-  // These two read the clock, and give a lease up that the broker may soon grant to another client.
+  // The next two methods read the clock, and give up a lease that the broker may soon grant to
+  // another client.
   bool held() const;
   std::optional<uint64_t> lease_number() const;
   Error error() const;
   void Update(std::string data);
   void Release();
 
-  // ---- for HeldValues. Each does nothing if there is no news.
-  // `number`: of a lease.
+  // ---- for HeldValues. The On... methods do nothing if the state does not change.
+  // `number` is the fencing token of a lease.
   void OnHeld(uint64_t number);
   void OnLost(const Error& why);
   void OnEnded(const Error& why);
-  // Whether a lease must be given up after so long without contact to its topic's leader.
+  // Returns true if a lease must be given up after `danger` without contact with its topic's
+  // leader.
   bool IsOverdue(Duration danger) const;
-  // Waits until no on_lost is due or running. False: `until` came first.
+  // Waits until no on_lost is pending or running. Returns false on timeout.
   bool AwaitLoss(Instant until) const;
-  // HoldOptions::on_request, for as long as the claim has not ended.
+  // Returns a Server that calls HoldOptions::on_request until the claim is released, and for a
+  // lease only while it is held.
   Server MakeServer(ClientCore& core);
 
  private:
   enum class Stage : uint8_t { kWaiting, kHeld, kEnded };
 
-  // On the executor, in order, unless the claim has been released by then.
+  // Runs `callback` on the executor, in order, unless the claim has been released by then.
   void Call(std::function<void()> callback);
   void CallHeld(uint64_t grant);
   void RunLost(const Error& why);
-  // False: it has given the lease up.
+  // Gives up an overdue lease. Returns false in that case, or if the client is gone.
   bool CheckContact() const;
 
   const ProcessOrigin origin_;
@@ -79,7 +82,7 @@ class Claim : public std::enable_shared_from_this<Claim> {
   std::atomic<bool> released_{false};
   // Held while a callback runs on the executor.
   std::recursive_mutex calling_;
-  // Held while on_held or on_lost runs; after calling_.
+  // Held while on_held or on_lost runs. Lock it after `calling_`.
   std::recursive_mutex announcing_;
   mutable Mutex mutex_;
   mutable Condition changed_;

@@ -37,7 +37,7 @@ bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   const bool servers_stopped = serving_.Stop(until);
   CallbackRunner::Progress progress(*runner_, /*is_patient=*/is_drain_thread);
   const bool handlers_ended = StopSubscriptions(until, progress);
-  // The other half is for leases and publishes.
+  // Leave half of the remaining time for leases and publishes.
   const bool is_answered = AwaitReplies(until - TimeLeft(until) / 2);
   const bool stopped =
       AwaitResults(until) && is_answered && handlers_ended && servers_stopped && workers_stopped;
@@ -65,12 +65,12 @@ void ClientCore::EnterDrainThread() { is_drain_thread = true; }
 
 void ClientCore::Close(std::chrono::milliseconds linger) {
   runner_->OnClosing();
-  // First: what they post to the executor is waited for by AwaitEnd.
+  // Close these parts first, so that AwaitEnd waits for the tasks that they post to the executor.
   requests().Close();
   held_values().Close();
   for (const auto& worker : Workers()) worker->End(MakeError(ErrorCode::kClientClosed));
   serving_.Stop(std::chrono::steady_clock::now());
-  // Enough to write the replies, and little delay if the node is silent.
+  // Long enough to write the replies, but only a short delay if the node is unresponsive.
   constexpr std::chrono::milliseconds kLastRepliesWait{250};
   if (linger.count() > 0) {
     // No handler begins while its client is being destroyed.
@@ -102,8 +102,8 @@ void ClientCore::Linger(std::chrono::milliseconds time) {
 }
 
 void ClientCore::AwaitEnd() {
-  // A task of another client on this executor may stand in the way of ours, and so may this very
-  // thread.
+  // Waiting could deadlock: this thread, or another client's task on the same executor, may block
+  // this client's tasks.
   if (runner_->InsideExecutor() || std::ranges::any_of(Runners(), &CallbackRunner::Inside)) return;
   if (timer_ != nullptr && timer_->InThread()) return;
   LoopRunner::BeforeWait();
@@ -113,16 +113,16 @@ void ClientCore::AwaitEnd() {
     while (!machine_.over()) changed_.wait(lock);
     if (!is_drain_thread) drain_threads.swap(drain_threads_);
   }
-  // Their results go to an executor that the application may destroy next.
+  // Drain threads post their results to an executor that the application may destroy next.
   for (const std::future<void>& has_ended : drain_threads) has_ended.wait();
   if (timer_ != nullptr) timer_->Join();
   for (CallbackRunner* const runner : Runners()) {
     if (CallbackRunner::Progress(*runner).AwaitIdle(Instant::max()) == Waited::kDone) continue;
     runner->Abandon();
-    // One may have begun at the last moment.
+    // A task may have started just before Abandon.
     CallbackRunner::Progress(*runner).AwaitIdle(Instant::max());
   }
-  // What the last handlers did counts, too.
+  // Save the progress of the last handlers, too.
   if (saver_ != nullptr) saver_->Finish();
   // A loop whose own thread drops the last reference is not joined, and would still run while
   // the process exits.
@@ -152,12 +152,13 @@ bool ClientCore::StopSubscriptions(Instant until, CallbackRunner::Progress& prog
     return std::ranges::all_of(finishing,
                                [next](const auto& one) { return one->AwaitFinish(next); });
   };
-  // The other half is for the handlers that run then, and for positions, leases and publishes.
+  // Leave half of the remaining time for handlers that are still running, and for positions, leases
+  // and publishes.
   progress.Await(until - TimeLeft(until) / 2, await_all);
   for (const auto& local : finishing) local->Silence();
-  // For the gaps.
+  // Wait for the gaps that report the live messages that Silence has dropped.
   progress.Await(until, await_all);
-  // Also for the handlers of subscriptions and workers that have ended before.
+  // This also waits for the handlers of subscriptions and workers that ended earlier.
   const bool in_time = runner_->AwaitHandlers(until) &&
                        std::ranges::none_of(finishing, &LocalSubscription::has_unfinished);
   return (saver_ == nullptr || saver_->SaveBy(until)) && in_time;
@@ -177,7 +178,7 @@ bool ClientCore::AwaitReplies(Instant until) {
 }
 
 bool ClientCore::StopLeases(Instant until, CallbackRunner::Progress& progress) {
-  // Left for the releases.
+  // Reserve some time for releasing the leases.
   const Instant stop_by = until - std::min<Duration>(TimeLeft(until) / 4, std::chrono::seconds(1));
   using Holders = std::vector<HeldValues::ClaimPointer>;
   const auto ended = std::make_shared<std::promise<Holders>>();
@@ -193,7 +194,7 @@ bool ClientCore::StopLeases(Instant until, CallbackRunner::Progress& progress) {
                                  : progress.Await(stop_by, await) == Waited::kDone;
     in_time = has_stopped && in_time;
   }
-  // So that the next holders find what was written under the leases.
+  // Flush, so that the next holders see what was written under the leases.
   Flush(MillisecondsLeft(stop_by));
   return in_time;
 }
@@ -202,7 +203,7 @@ bool ClientCore::ReleaseHeldValues(Instant until, HandOver hand_over,
                                    CallbackRunner::Progress& progress) {
   bool in_time = true;
   if (held_values().has_leases()) {
-    // The next owner of a lease begins when all callbacks have finished.
+    // The next holder of a lease must not start until all callbacks have finished.
     const bool is_idle = runner_->InsideExecutor() ? runner_->AwaitHandlers(until)
                                                    : progress.AwaitIdle(until) != Waited::kLate;
     if (!is_idle) return false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the core offers to requests and held values (library_part.h), and to workers of groups.
+// The methods of ClientCore that serve requests, ephemeral keys (library_part.h) and the workers of
+// consumer groups.
 #include <utility>
 
 #include "client-lib/src/call_guarded.h"

@@ -57,7 +57,7 @@ FetchResult Client::FetchKeys(std::string_view topic, const std::vector<std::str
   FetchOptions with_keys = *client::CurrentOptions(options);
   with_keys.keys.insert(with_keys.keys.end(), keys.begin(), keys.end());
   if (!with_keys.keys.empty()) return Fetch(topic, with_keys, visit, on_gap);
-  // No key selects no message.
+  // An empty list of keys selects no messages.
   return Fetch(
       topic, with_keys, [](const Message&) { return true; }, on_gap);
 }

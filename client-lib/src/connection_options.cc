@@ -13,13 +13,14 @@
 namespace belfry::client {
 namespace {
 
-// Enough for a long and fast link: what one connection may have sent that we have not read yet.
+// The flow control windows, which limit unread data. They suffice for a fast link with high
+// latency.
 constexpr uint32_t kStreamWindowBytes = 4 << 20;
 constexpr uint32_t kConnectionWindowBytes = 8 << 20;
 // The session's own heartbeats find a dead broker; HTTP/2 pings only keep middleboxes awake.
 constexpr Duration kPingInterval = std::chrono::seconds(30);
 constexpr int kPingIntervalsMax = 2;
-// Sessions and fetches give up before, by limits of their own.
+// Sessions and fetches have their own, shorter timeouts.
 constexpr Duration kConnectTimeout = std::chrono::hours(24);
 
 }  // namespace

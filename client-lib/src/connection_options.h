@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How each connection to a broker is made, for sessions and fetches alike. TLS files are read for
-// each attempt, so that renewed certificates are taken up.
+// The options of each connection to a broker, for sessions and fetches alike. TLS files are read
+// for each attempt, so that renewed certificates take effect.
 //
 // The cluster lists its nodes by addresses that certificates often do not name. So a certificate is
 // also accepted if it names a host from the endpoints in the application's options.
@@ -21,10 +21,10 @@
 
 namespace belfry::client {
 
-// Of each call to a broker. A Deliver is at most 256 KiB unless one message is larger; payloads are
-// 3 MiB by default. The limit leaves room for a broker that takes much more, and still bounds what
-// a stranger can make us allocate.
-// `authorization` may be empty.
+// Returns the options for a call to a broker. `authorization` may be empty. A Deliver is at most
+// 256 KiB unless one message is larger; payloads are at most 3 MiB by default. The receive limit
+// allows for a broker with a much higher maximum, and still bounds what an untrusted peer can make
+// the client allocate.
 inline rpc::CallOptions CallOptions(const std::string& authorization, Compression compression) {
   rpc::CallOptions options{.receive_bytes_max = size_t{32} << 20,
                            .trusted_bytes = size_t{4} << 20,

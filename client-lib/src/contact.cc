@@ -7,11 +7,11 @@
 namespace belfry::client {
 namespace {
 
-// The broker drops a session after three silent heartbeat intervals. Its last sign of life from
-// this client is at most one interval older than this client's from the broker.
+// The broker drops a session after three silent heartbeat intervals. The broker last heard from
+// this client at most one interval before this client last heard from the broker.
 constexpr int kConfirmedIntervals = 2;
 constexpr Duration kMovePatienceMax = std::chrono::minutes(5);
-// Of one ping: the protocol's limit, and a size that any broker reads.
+// Limits for one ping: the protocol's maximum number of topics, and a size that any broker accepts.
 constexpr size_t kQuestionsMax = 1000;
 constexpr size_t kQuestionBytesMax = size_t{32} << 10;
 

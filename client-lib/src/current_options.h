@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The options that an application has passed, as today's struct. The application's struct may be
-// shorter (belfry/options_layout.h), so each entry point reads it through this class.
+// Presents the application's options as the current version of their struct. The application's
+// struct may be shorter (belfry/options_layout.h), so each entry point reads it through this class.
 //
 // Threads: Confined to the call that has received the options.
 #pragma once
@@ -16,19 +16,19 @@ namespace belfry::client {
 template <class Options>
 class CurrentOptions {
  public:
-  // Copies only the struct of an older version.
+  // Makes a copy only if `given` is from an older version.
   explicit CurrentOptions(const Options& given) : given_(given) {
     if (IsOlder(given)) given.layout.assign_(given, copy_.emplace());
   }
 
   const Options& operator*() const { return copy_ ? *copy_ : given_; }
 
-  // For options that were passed by value.
+  // Moves from options that were passed by value, or converts them if they are older.
   static Options Take(Options& given) {
     if (IsOlder(given)) return *CurrentOptions(given);
     return std::move(given);
   }
-  // The application may have set options that this library does not know.
+  // Returns true if the application may have set options that this library does not know.
   static bool IsNewer(const Options& given) { return given.layout.revision_ > kOptionsRevision; }
 
  private:

@@ -17,7 +17,7 @@ namespace belfry::client {
 
 class DeliveryDeadline {
  public:
-  // What the deliveries of one reply share.
+  // The state that all deliveries of one reply share.
   struct Group {
     Duration deadline{0};
     std::function<void()> on_extended;
@@ -32,7 +32,7 @@ class DeliveryDeadline {
   void Void(Instant now) { voided_at_ = std::min(now, due()); }
   bool extended() const { return extended_; }
 
-  // None: by the group's deadline.
+  // Moves the deadline to `time` from now. `time` defaults to the group's deadline.
   void Extend(Instant now, std::optional<Duration> time) {
     constexpr Duration kExtensionMax = std::chrono::hours(24);
     if (now >= due()) return;

@@ -29,7 +29,7 @@ Error WhyUnusable(const WeakCore& weak) {
   return weak.expired() ? client::MakeError(ErrorCode::kClientClosed) : client::ForkedError();
 }
 
-// Keeps an exception of the application from the library's threads.
+// Wraps `done` so that its exceptions do not reach the library's threads.
 template <class Result>
 std::function<void(Result)> Guarded(const WeakCore& weak, std::function<void(Result)> done) {
   return [weak, done = std::move(done)](Result result) {
@@ -128,7 +128,8 @@ CancelFunction DirectCalls::Fetch(std::string_view topic, const FetchOptions& op
 void DirectCalls::Drain(std::chrono::milliseconds timeout, HandOver hand_over,
                         std::function<void(bool)> done) const {
   done = Guarded(core_, std::move(done));
-  // It lets go of the client before `done`, after which the process may exit.
+  // `drain` drops its references to the client before `done` runs, after which the process may
+  // exit.
   const auto drain = [weak_core = core_, weak_history = history_,
                       hand_over](std::chrono::milliseconds time) {
     const auto core = Usable(weak_core);

@@ -16,7 +16,7 @@
 namespace belfry::client {
 namespace {
 
-// A belfry.v1.TopicSettings.
+// Encodes a belfry.v1.TopicSettings.
 std::string EncodeTopicOptions(const TopicOptions& options) {
   std::string out;
   if (options.replay) {
@@ -38,10 +38,10 @@ std::string EncodeTopicOptions(const TopicOptions& options) {
 Error EnsureTopics(HistoryReader& calls, const std::function<std::string()>& endpoint,
                    const TopicFilter& filter, const TopicOptions& options,
                    std::chrono::milliseconds patience) {
-  constexpr std::chrono::milliseconds kEnsureAgain{200};
+  constexpr std::chrono::milliseconds kEnsureRetryDelay{200};
   const Status valid = ValidateFilter(ViewOf(filter), kTopicBytesMax);
   if (!valid.ok()) return MakeError(ErrorCode::kBadFilter, MessageOf(valid));
-  // A belfry.v1.SetTopicRequest.
+  // Encode a belfry.v1.SetTopicRequest.
   std::string request;
   PutBytes(request, filter.kind == TopicFilter::Kind::kGlob ? 7 : 1, filter.text);
   PutBytes(request, 2, EncodeTopicOptions(options));
@@ -51,13 +51,13 @@ Error EnsureTopics(HistoryReader& calls, const std::function<std::string()>& end
   while (true) {
     Error error = calls.Call("/belfry.v1.Admin/EnsureTopics", request, patience, endpoint());
     patience = std::chrono::floor<std::chrono::milliseconds>(
-        until - std::chrono::steady_clock::now() - kEnsureAgain);
-    const bool may_pass = error.retryable || error.code == Error::kConnectionLost;
-    if (error.ok() || !may_pass) return error;
-    // The deadline usually cuts the last attempt short, and an earlier one has the reason.
+        until - std::chrono::steady_clock::now() - kEnsureRetryDelay);
+    const bool is_transient = error.retryable || error.code == Error::kConnectionLost;
+    if (error.ok() || !is_transient) return error;
+    // The deadline usually cuts the last attempt short, so keep the more useful earlier error.
     if (refusal.ok() || error.code != Error::kTimeout) refusal = std::move(error);
-    if (patience < kEnsureAgain) return refusal;
-    std::this_thread::sleep_for(kEnsureAgain);
+    if (patience < kEnsureRetryDelay) return refusal;
+    std::this_thread::sleep_for(kEnsureRetryDelay);
   }
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Client::EnsureTopics: a call of Admin.EnsureTopics, repeated while the cluster cannot take it.
+// Implements Client::EnsureTopics: calls Admin.EnsureTopics, and retries after transient errors.
 //
 // Threads: Thread-safe; it blocks.
 #pragma once

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Connections for fetches, which carry one call at a time. An idle one is kept for a few seconds,
-// so that an application that reads often does not connect for each read.
+// Connections for fetches, which carry one call at a time. An idle connection is kept for a few
+// seconds, so that an application that reads often does not connect for each read.
 //
 // Threads: a FetchConnection is confined to its loop, and is destroyed there. IdleConnections is
-// Thread-safe, except Keep. Lifecycle: Close it before letting go of it.
+// Thread-safe, except Keep. Lifecycle: Close an IdleConnections before releasing it.
 #pragma once
 
 #include <memory>
@@ -52,9 +52,10 @@ class IdleConnections : public std::enable_shared_from_this<IdleConnections> {
  public:
   explicit IdleConnections(std::shared_ptr<NetworkLoop> loop) : loop_(std::move(loop)) {}
 
-  // The most recently used one, so that spare ones time out. Null: there is none.
+  // Returns the most recently used connection, so that spare ones time out. Null if there is none.
   std::unique_ptr<FetchConnection> Take(const std::string& endpoint);
-  // On the loop, after the connection's call has ended. Closes an old connection instead.
+  // Adds a connection to the pool, or closes it if it is too old. Call on the loop, after the
+  // connection's call has ended.
   void Keep(std::unique_ptr<FetchConnection> connection);
   // Closes the idle connections in the loop's next turn, and keeps no more.
   void Close();

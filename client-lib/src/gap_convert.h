@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The wire's gaps as the public ones.
+// Converts gaps from the wire format to the public types.
 // Threads: Thread-safe, pure functions.
 #pragma once
 

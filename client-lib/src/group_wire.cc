@@ -47,7 +47,8 @@ std::string EncodeStart(const Start& start) {
   return out;
 }
 
-// Calls visit(field, number, bytes) for each field, until it returns false. False: malformed.
+// Calls visit(field, number, bytes) for each field. Returns false if the message is malformed or
+// `visit` returns false.
 template <class Visit>
 bool ReadFields(std::string_view message, const Visit& visit) {
   wire::WireReader reader(message);
@@ -74,7 +75,7 @@ uint64_t WholeMillis(Time time) {
   return static_cast<uint64_t>(std::chrono::floor<std::chrono::milliseconds>(time).count());
 }
 
-// Bounded, so that an instant plus or minus it cannot overflow.
+// Clamps the duration, so that adding it to an instant or subtracting it cannot overflow.
 Duration FromMillis(uint64_t millis) {
   constexpr uint64_t kMillisMax = uint64_t{1} << 41;  // 70 years
   return std::chrono::milliseconds(std::min(millis, kMillisMax));
@@ -121,7 +122,7 @@ void WorkResults::Append(const WorkResults& more) {
 
 void RecentResults::Add(uint64_t id, const std::optional<std::string>& failure, Instant sent,
                         Instant now) {
-  // The group does not store attempts that end sooner.
+  // The group does not store delivery attempts that are shorter than this.
   constexpr Duration kSlow = std::chrono::milliseconds(50);
   // Keeps a request below its limit of 1 MiB.
   constexpr size_t kResultsMax = 2048;

@@ -32,11 +32,11 @@ struct Membership {
   uint32_t concurrency() const { return options.concurrency.value_or(options.parallel); }
 };
 
-// What a worker has finished since its last request.
+// The results that a worker has collected since its last request.
 struct WorkResults {
   std::vector<uint64_t> done;
   std::vector<std::pair<uint64_t, std::string>> failed;
-  // Not started.
+  // Messages whose handlers were not started.
   std::vector<uint64_t> returned;
 
   size_t size() const { return done.size() + failed.size() + returned.size(); }
@@ -53,7 +53,7 @@ class RecentResults {
   std::string Inventory(const std::vector<uint64_t>& held, Instant now);
 
  private:
-  // Each with its encoded field.
+  // The time and the encoded field of each result.
   std::deque<std::pair<Instant, std::string>> results_;
 };
 
@@ -79,21 +79,21 @@ struct WorkerReply {
     Record record;
     DeliveryDeadline deadline;
   };
-  // Has the bytes that the records point into.
+  // Owns the bytes that the records point into.
   Message carrier;
   Error error{};
   DeliveryDeadline::Group group{};
   std::deque<Delivery> deliveries{};
   std::vector<Gap> gaps{};
-  // 0: the broker expects no acknowledgement of the gaps.
+  // Zero if the broker expects no acknowledgement of the gaps.
   uint64_t gaps_receipt = 0;
-  // Another worker is idle.
+  // Asks this worker to return its queued messages, because another worker is idle.
   bool give_back = false;
-  // When the group sent the reply, which may have been held up on its way.
+  // When the group sent the reply, which may have been delayed in transit.
   Instant sent{};
   std::vector<uint64_t> voided{};
 };
-// Null: malformed.
+// Returns null if the reply is malformed.
 std::shared_ptr<const WorkerReply> ParseWorkerReply(const Message& carrier, Instant now,
                                                     std::function<void()> on_extended);
 

@@ -24,13 +24,13 @@ namespace {
 
 constexpr Duration kHeartbeatEvery = std::chrono::seconds(1);
 constexpr Duration kJoinEvery = std::chrono::milliseconds(200);
-// A result waits at most so long for others to share its request.
+// The longest that a result waits to be batched with others.
 constexpr Duration kResultsWait = std::chrono::milliseconds(5);
 constexpr Duration kLeavePatience = std::chrono::seconds(2);
 constexpr Duration kPrefetchTime = std::chrono::milliseconds(50);
 constexpr uint64_t kPrefetchMax = 1000;
 constexpr uint32_t kWorkerParallelMax = 1024;
-// Then other tasks of the executor get their turn.
+// After this many handler calls, a task yields to the executor's other tasks.
 constexpr int kHandlersPerTask = 256;
 
 Error CheckMembership(const Membership& membership) {
@@ -100,7 +100,7 @@ void GroupWorker::Begin() {
   const auto core = core_.lock();
   if (!core->AddWorker(shared_from_this())) return End(MakeError(ErrorCode::kClientClosed));
   if (const Error wrong = CheckMembership(membership_)) return Refuse(*core, wrong);
-  // The name of the mailbox has the user in it.
+  // Wait for the welcome, because the mailbox's name contains the user.
   core->AfterWelcome(Bound(&GroupWorker::OpenMailbox));
 }
 
@@ -321,8 +321,8 @@ void GroupWorker::GiveBack() {
     MutexLock lock(mutex_);
     ReturnOverdue(std::chrono::steady_clock::now());
     for (const Task& task : std::exchange(queue_, {})) {
-      // A live request that is given back is lost if the group has no other worker, and its
-      // requester would wait in vain.
+      // A live request that is returned is lost if the group has no other worker, and its requester
+      // would wait until its timeout.
       const bool declines = decline_ && stage_ != Stage::kWorking && !task.message.position();
       (declines ? results_.done : results_.returned).push_back(task.id);
       if (declines) declined.push_back(task.message);
@@ -346,7 +346,7 @@ bool GroupWorker::Finish(ClientCore& core, const Task& task, std::optional<std::
     } else {
       results_.done.push_back(id);
     }
-    // The next messages are to be here before the queue is empty.
+    // Send early enough that the next messages arrive before the queue is empty.
     if (results_.size() >= queue_.size()) return true;
     if (results_.size() > 1) return false;
   }
@@ -371,7 +371,7 @@ void GroupWorker::Heartbeat(ClientCore& core) {
     if (stage_ >= Stage::kLeaving) return;
     if (stage_ == Stage::kJoining) next = kJoinEvery;
     inventory_due_ = true;
-    // No handler may come for them.
+    // Expire queued messages here too, because the handlers may be too busy to reach them.
     ReturnOverdue(std::chrono::steady_clock::now());
   }
   SendRequest(core);
@@ -396,7 +396,7 @@ void GroupWorker::SendRequest(ClientCore& core) {
                          .window = stage_ >= Stage::kStopping ? 0 : Window(),
                          .held = static_cast<uint32_t>(queue_.size() + running_.size()),
                          .now = std::chrono::steady_clock::now()};
-    // Each request has them, because any request can be lost.
+    // Every request repeats the extensions, because any request can be lost.
     for (const Task& task : running_) {
       const Instant due = task.deadline->due();
       if (task.deadline->extended() && due > fields.now) fields.extended.emplace_back(task.id, due);
@@ -405,7 +405,7 @@ void GroupWorker::SendRequest(ClientCore& core) {
       fields.inventory = Inventory(fields.now);
     request = Encode(membership_, fields, *sent_);
   }
-  // Keeps the worker alive, so that it leaves also if the Worker is gone.
+  // The callback keeps this object alive, so that it leaves the group even if the Worker is gone.
   core.PublishInPlace(kGroupRequestsTopic, request, {},
                       [self = shared_from_this(), done = Bound(&GroupWorker::OnPublished)](
                           const AddOutcome& outcome) { done(outcome); });
@@ -417,7 +417,7 @@ void GroupWorker::OnPublished(ClientCore& core, const PublishOutcome& outcome) {
   bool again = false;
   {
     MutexLock lock(mutex_);
-    // They go with the next heartbeat.
+    // Resend the results with the next heartbeat.
     if (!outcome.ok() && sent_) results_.Append(*sent_);
     sent_.reset();
     if (stage_ == Stage::kStopping) changed_.notify_all();
@@ -425,8 +425,8 @@ void GroupWorker::OnPublished(ClientCore& core, const PublishOutcome& outcome) {
     again = request_due_ && (outcome.ok() || stage_ == Stage::kStopping);
   }
   if (left) return End(Error());
-  const bool is_of_broker = outcome.error && outcome.error.code < Error::kClientClosed;
-  if (is_of_broker) Notice(core, outcome.error);
+  const bool from_broker = outcome.error && outcome.error.code < Error::kClientClosed;
+  if (from_broker) Notice(core, outcome.error);
   if (again) SendRequest(core);
 }
 
@@ -495,7 +495,7 @@ bool GroupWorker::AwaitResults(Instant until) const {
 }
 
 void GroupWorker::End(const Error& why) {
-  // Ended without the lock, for it waits for its handler.
+  // Destroy the subscription outside the lock, because its destructor waits for its handler.
   Subscription subscription;
   {
     MutexLock lock(mutex_);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One call of Client::Work.
+// The consumer group member behind one call of Client::Work.
 //
 //     mailbox ─ deliveries ─▶ queue ─▶ handlers, on the executor ─▶ results ─▶ next request
 //                               └─ past the deadline, asked for, or the worker stops ─▶ returned
 //
-// One request is under way at a time, so results gather while the network is busy. A request goes
-// out at least once a second; that is how a node that takes the group over learns of the worker.
+// One request is in flight at a time, so results are batched while the network is busy. A request
+// goes out at least once a second, which is how a node that takes over the group learns of the
+// worker.
 //
 // Threads: Thread-safe. Ownership: by the Worker, and by its tasks on the executor.
 #pragma once
@@ -32,21 +33,22 @@ class ClientCore;
 
 class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
  public:
-  // `decline`, of a worker that serves requests, fails one that will not be started.
+  // A worker that serves requests passes `decline`, which fails a request that will not be started.
   GroupWorker(ClientCore& core, Membership membership, MessageHandler handler,
               MessageHandler decline = nullptr);
   void Begin();
 
   bool WaitUntilConfirmed(std::chrono::milliseconds timeout) const;
   Error error() const;
-  // No further handler begins. The worker leaves when the others have returned.
+  // Starts no more handlers. The worker leaves the group when the running handlers have returned.
   void BeginStop();
-  // False: the time was over first. Returns at once inside a callback of its client.
+  // Waits until the worker has left. Returns false on timeout. Returns at once inside a callback of
+  // the client.
   bool AwaitStop(Instant until) const;
-  // Waits until the broker has the results of the handlers that have returned. It needs no
+  // Waits until the broker has the results of the handlers that have returned. Does not need the
   // executor.
   bool AwaitResults(Instant until) const;
-  // At once, without telling the broker.
+  // Ends the worker at once, without telling the broker.
   void End(const Error& why);
   bool forked() const { return origin_.forked(); }
 
@@ -60,7 +62,7 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
     Instant sent;
   };
 
-  // A callback that calls `method` if the worker and its client are still there.
+  // Returns a callback that calls `method` if the worker and its client still exist.
   template <class Method>
   auto Bound(Method method);
 
@@ -68,7 +70,7 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   void OnMailboxOpen(ClientCore& core);
   void OnReply(ClientCore& core, const Message& carrier);
   void Refuse(ClientCore& core, const Error& why);
-  // Runs code of the application on the executor, or `instead` if the worker stops before.
+  // Runs `callback` on the executor, or `instead` if the worker stops first.
   void Call(ClientCore& core, std::function<void()> callback,
             std::function<void()> instead = nullptr);
   // Acknowledges the gaps once on_gap has returned.
@@ -81,18 +83,18 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   void ReturnOverdue(Instant now) BELFRY_REQUIRES(mutex_);
   void Void(uint64_t receipt, Instant now) BELFRY_REQUIRES(mutex_);
   std::string Inventory(Instant now) BELFRY_REQUIRES(mutex_);
-  // Empties the queue.
+  // Returns all queued messages to the group, or declines them.
   void GiveBack();
-  // True: the results are to be sent now.
+  // Records a handler's result. Returns true if the results should be sent now.
   bool Finish(ClientCore& core, const Task& task, std::optional<std::string> failure, Instant began,
               Duration took);
-  // False: the application has stopped the worker since the callback was posted.
+  // Returns false if the application has stopped the worker since the callback was posted.
   bool BeginCallback();
   void OnCallbackOver(ClientCore& core);
   void Heartbeat(ClientCore& core);
   void SendRequest(ClientCore& core);
   void OnPublished(ClientCore& core, const PublishOutcome& outcome);
-  // Reports a refusal that may pass, unless it is the same as the last one.
+  // Reports a transient refusal, unless it repeats the previous one.
   void Notice(ClientCore& core, const Error& why);
   uint32_t Window() const BELFRY_REQUIRES(mutex_);
 
@@ -111,19 +113,20 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   Subscription subscription_ BELFRY_GUARDED_BY(mutex_);
   std::deque<Task> queue_ BELFRY_GUARDED_BY(mutex_);
   bool is_stopped_ BELFRY_GUARDED_BY(mutex_) = false;
-  // Tasks on the executor: those that have begun, and those for handlers. And the handlers that run
-  // now. A stop waits only for tasks that have begun, because its thread may be the executor's.
+  // `callbacks_` counts the executor tasks that have started, and `loops_` the RunHandlers tasks
+  // that are posted or running. `running_` holds the messages whose handlers are running. A stop
+  // waits only for started tasks, because its thread may be the executor's.
   uint32_t callbacks_ BELFRY_GUARDED_BY(mutex_) = 0;
   uint32_t loops_ BELFRY_GUARDED_BY(mutex_) = 0;
   std::vector<Task> running_ BELFRY_GUARDED_BY(mutex_);
-  // Handlers wait for on_confirmed.
+  // True while handlers must wait for on_confirmed.
   bool confirming_ BELFRY_GUARDED_BY(mutex_) = false;
-  // Of the last gaps that on_gap got.
+  // The receipt of the last gaps that were passed to on_gap.
   uint64_t gaps_receipt_ BELFRY_GUARDED_BY(mutex_) = 0;
   WorkResults results_ BELFRY_GUARDED_BY(mutex_);
-  // Those of the request that is under way. None: there is no such request.
+  // The results in the request that is in flight. Empty if no request is in flight.
   std::optional<WorkResults> sent_ BELFRY_GUARDED_BY(mutex_);
-  // Another request is to follow that one at once.
+  // True if another request must follow as soon as the one in flight completes.
   bool request_due_ BELFRY_GUARDED_BY(mutex_) = false;
   RecentResults recent_results_ BELFRY_GUARDED_BY(mutex_);
   bool inventory_due_ BELFRY_GUARDED_BY(mutex_) = false;

@@ -12,16 +12,16 @@
 namespace belfry::client {
 namespace {
 
-constexpr Duration kWriteAgain = std::chrono::milliseconds(250);
+constexpr Duration kWriteRetryDelay = std::chrono::milliseconds(250);
 // How often to check the contact with the topics' leaders, with leases and with members only.
 constexpr Duration kWatchLeasesEvery = std::chrono::milliseconds(100);
 constexpr Duration kWatchMembersEvery = std::chrono::milliseconds(500);
-// By then the client's own write has come back in its subscription, unless the log was lost.
+// After this time, the client's own write has arrived in its subscription, unless the log was lost.
 constexpr Duration kCheckEpochAfter = std::chrono::seconds(1);
 constexpr size_t kDataBytesMax = 16 << 10;
 
-// An empty message would be a release.
-std::string DataOrNothing(std::string data) { return data.empty() ? "{}" : std::move(data); }
+// Replaces empty data, because an empty payload would release the key.
+std::string NonEmptyData(std::string data) { return data.empty() ? "{}" : std::move(data); }
 
 Error CheckClaim(const Claim::Wanted& wanted, std::string_view data) {
   if (const Status valid = ValidateTopic(wanted.topic, kTopicBytesMax); !valid.ok()) {
@@ -36,8 +36,8 @@ Error CheckClaim(const Claim::Wanted& wanted, std::string_view data) {
                    "the data of a member or lease must be at most 16 KiB");
 }
 
-// Another try may succeed.
-bool IsPassing(const PublishOutcome& outcome) {
+// Returns true if a retry may succeed.
+bool IsTransient(const PublishOutcome& outcome) {
   return outcome.kind == PublishOutcome::Kind::kUnknown || outcome.error.retryable ||
          outcome.error.code == Error::kTimeout;
 }
@@ -47,7 +47,7 @@ bool IsPassing(const PublishOutcome& outcome) {
 // ---- claims
 
 void HeldValues::Add(ClaimPointer claim, std::string data) {
-  Run([this, claim = std::move(claim), data = DataOrNothing(std::move(data))] {
+  Run([this, claim = std::move(claim), data = NonEmptyData(std::move(data))] {
     const Claim::Wanted& wanted = claim->wanted();
     const Name name{wanted.topic, wanted.key};
     if (draining_) return claim->OnEnded(MakeError(ErrorCode::kClientClosed));
@@ -68,7 +68,7 @@ void HeldValues::Add(ClaimPointer claim, std::string data) {
     const bool has_other_data = key.claimants.empty() || key.claimants.back().data != data;
     key.claimants.push_back({claim, data});
     if (key.kind == Claim::Kind::kMember && has_other_data) {
-      // Also instead of a release that has not been sent yet.
+      // This write also replaces a release that has not been sent yet.
       key.stage = Key::Stage::kToWrite;
       key.changed_at = ++key.version;
     }
@@ -78,7 +78,7 @@ void HeldValues::Add(ClaimPointer claim, std::string data) {
 }
 
 void HeldValues::Update(ClaimPointer claim, std::string data) {
-  Run([this, claim = std::move(claim), data = DataOrNothing(std::move(data))] {
+  Run([this, claim = std::move(claim), data = NonEmptyData(std::move(data))] {
     const Name name{claim->wanted().topic, claim->wanted().key};
     Key* const key = Find(name);
     if (key == nullptr) return;
@@ -92,7 +92,7 @@ void HeldValues::Update(ClaimPointer claim, std::string data) {
     }
     own->data = data;
     if (key->kind == Claim::Kind::kMember) all.splice(all.end(), all, own);
-    Doubt(*key);
+    MarkStale(*key);
     key->changed_at = key->version;
     Reconcile(name);
   });
@@ -103,7 +103,7 @@ void HeldValues::Remove(ClaimPointer claim) {
     const Name name{claim->wanted().topic, claim->wanted().key};
     Key* const key = Find(name);
     if (key == nullptr || key->claimants.empty()) return;
-    // The next claimant of this client gets a lease with a new number.
+    // This client's next claimant gets a lease with a new fencing token.
     const bool ends_lease =
         key->kind == Claim::Kind::kLease && key->claimants.front().claim == claim;
     key->claimants.remove_if([&](Claimant& each) {
@@ -186,20 +186,20 @@ void HeldValues::Follow(const std::string& topic, std::optional<std::vector<std:
   SubscribeOptions options;
   options.start.emplace(Start::Now());
   options.on_confirmed = Queued([this, topic] {
-    // It may be that of an earlier subscription.
+    // The confirmation may belong to an earlier subscription.
     const auto found = topics_.find(topic);
     if (found == topics_.end() || !found->second.log.confirmed()) return;
     found->second.confirmed = true;
     ReconcileAll(topic);
   });
-  const auto doubt_all = [this, topic] {
+  const auto mark_all_stale = [this, topic] {
     if (const auto found = topics_.find(topic); found != topics_.end()) found->second.epoch = 0;
-    ReconcileAll(topic, Doubt);
+    ReconcileAll(topic, MarkStale);
   };
-  options.on_gap = Queued([doubt_all](const Gap&) { doubt_all(); });
+  options.on_gap = Queued([mark_all_stale](const Gap&) { mark_all_stale(); });
   // After a reconnect to a broker that has lost the log, the gap comes only with a new message.
-  options.on_verdict = Queued([doubt_all](Verdict verdict) {
-    if (verdict == Verdict::kReset) doubt_all();
+  options.on_verdict = Queued([mark_all_stale](Verdict verdict) {
+    if (verdict == Verdict::kReset) mark_all_stale();
   });
   options.on_attached = Queued(
       [this, topic](const TopicAttached& attached) { NoteEpoch(topic, attached.next.epoch); });
@@ -216,13 +216,13 @@ void HeldValues::Follow(const std::string& topic, std::optional<std::vector<std:
 
 void HeldValues::OnFollowRefused(const std::string& topic, const Error& error) {
   const auto found = topics_.find(topic);
-  // It may be that of an earlier subscription.
+  // The refusal may belong to an earlier subscription.
   if (found == topics_.end() || found->second.log.error().ok()) return;
   const bool has_too_many =
       error.code == Error::kResumeTooLarge || error.code == Error::kTooManySubscriptions;
   if (has_too_many && found->second.selection != nullptr) {
     Follow(topic, std::nullopt);
-    return ReconcileAll(topic, Doubt);
+    return ReconcileAll(topic, MarkStale);
   }
   const Error why = error.code == Error::kNoReplay ? MakeError(ErrorCode::kNoKeys) : error;
   ReconcileAll(topic, [&](Key& key) { EndClaims(key, why); });
@@ -246,7 +246,7 @@ void HeldValues::OnMessage(const Message& message) {
   message.ForEachHeader([&](std::string_view name, std::string_view value) {
     if (name == kHoldHeader && value.substr(value.find(' ') + 1) == own_topic())
       seen.is_mine = true;
-    if (name == kNextHeader) seen.wait = WaitBehind(value);
+    if (name == kNextHeader) seen.wait = WaiterDelay(value);
   });
   key->second.seen = seen;
   Reconcile({topic->first, key->first});
@@ -257,13 +257,13 @@ void HeldValues::CheckEpochLater(const std::string& topic) {
   core_.SetAlarm(kCheckEpochAfter, Queued([this, topic] { CheckEpoch(topic); }));
 }
 
-// A log that ends before the subscription has seen a message of it causes no gap.
+// Detects a replaced log, which causes no gap if the subscription has seen none of its messages.
 void HeldValues::CheckEpoch(const std::string& topic) {
   const auto found = topics_.find(topic);
   if (found == topics_.end()) return;
   found->second.epoch_check_due = false;
   ReconcileAll(topic, [epoch = found->second.epoch](Key& key) {
-    if (key.write == 0 && key.as_of.epoch != epoch) Doubt(key);
+    if (key.write == 0 && key.as_of.epoch != epoch) MarkStale(key);
   });
 }
 
@@ -287,7 +287,7 @@ void HeldValues::ReconcileAll(const std::string& topic, const std::function<void
   for (const Name& name : names) Reconcile(name);
 }
 
-void HeldValues::Doubt(Key& key) {
+void HeldValues::MarkStale(Key& key) {
   ++key.version;
   if (key.stage != Key::Stage::kToRelease) key.stage = Key::Stage::kToWrite;
 }
@@ -298,33 +298,34 @@ void HeldValues::Lose(Key& key, std::string_view why) {
   key.claimants.front().claim->OnLost(MakeError(ErrorCode::kLeaseLost, why));
 }
 
-Duration HeldValues::WaitBehind(std::string_view next) const {
+Duration HeldValues::WaiterDelay(std::string_view next) const {
   constexpr Duration kTurn = std::chrono::milliseconds(100);
   const std::string_view before = next.substr(0, next.find(own_topic()));
   const Duration turns = kTurn * std::count(before.begin(), before.end(), ' ');
   if (before.size() != next.size()) return turns;
-  // Those that are not named spread out, in case the named ones have left.
+  // Waiters that the header does not list add jitter and still try, in case the listed ones have
+  // left.
   const auto spread = std::chrono::milliseconds(std::hash<std::string>()(own_topic()) % 400);
   return turns + kTurn + spread;
 }
 
-void HeldValues::TakeSeen(const Name& name, Key& key) {
+void HeldValues::ApplySeen(const Name& name, Key& key) {
   const std::optional<Key::Seen> seen = std::exchange(key.seen, std::nullopt);
   // Messages of other logs are left to CheckEpoch.
   if (!seen || seen->position.epoch != key.as_of.epoch) return;
   if (seen->position.offset <= key.as_of.offset) return;
   if (key.stage == Key::Stage::kHeld && !seen->is_mine) {
     Lose(key, "the broker removed the lease or granted it to another client");
-    Doubt(key);
+    MarkStale(key);
   }
   key.freed_at.reset();
   if (key.stage != Key::Stage::kTaken || (seen->has_value && !seen->is_mine)) return;
-  if (seen->wait == Duration(0)) return Doubt(key);
+  if (seen->wait == Duration(0)) return MarkStale(key);
   key.freed_at = seen->position;
   core_.SetAlarm(seen->wait, Queued([this, name, freed_at = key.freed_at] {
                    Key* const later = Find(name);
                    if (later == nullptr || later->stage != Key::Stage::kTaken) return;
-                   if (later->freed_at == freed_at) Doubt(*later);
+                   if (later->freed_at == freed_at) MarkStale(*later);
                    Reconcile(name);
                  }));
 }
@@ -332,7 +333,7 @@ void HeldValues::TakeSeen(const Name& name, Key& key) {
 void HeldValues::Reconcile(const Name& name) {
   Key* const key = Find(name);
   if (key == nullptr || key->write != 0 || key->stopping != nullptr) return;
-  TakeSeen(name, *key);
+  ApplySeen(name, *key);
   if (key->stage == Key::Stage::kToRelease && !key->written) {
     if (key->claimants.empty()) return Forget(name);
     key->stage = Key::Stage::kToWrite;
@@ -342,7 +343,7 @@ void HeldValues::Reconcile(const Name& name) {
       return Write(name, *key);
     case Key::Stage::kToWrite: {
       bool ready = Open() && topics_.at(name.topic).confirmed;
-      // Clients that see a member can ask it at once.
+      // Subscribe to requests first, so that clients can send one as soon as they see the member.
       if (ready && key->kind == Claim::Kind::kMember) {
         for (Claimant& claimant : key->claimants) ready = Serve(name, claimant) && ready;
       }
@@ -366,7 +367,7 @@ void HeldValues::Write(const Name& name, Key& key) {
   const Claimant* const by = releases   ? nullptr
                              : is_lease ? &key.claimants.front()
                                         : &key.claimants.back();
-  // A release goes by the holder alone.
+  // The broker matches a release by its holder alone, so leave_after does not matter.
   const auto leave_after = (releases ? HoldOptions() : by->claim->wanted().options).leave_after;
   PublishOptions options;
   options.ack = AckLevel::kStored;
@@ -374,7 +375,7 @@ void HeldValues::Write(const Name& name, Key& key) {
   options.headers.emplace_back(kHoldHeader,
                                std::to_string(leave_after.count()) + "ms " + own_topic());
   if (is_lease && !releases) options.headers.emplace_back(kLeaseHeader, "new");
-  // A write that only checks must not replace the data of another client's later join.
+  // A renewal must not overwrite the data of another client's later join.
   if (!is_lease && !releases && key.stored_at >= key.changed_at) {
     options.headers.emplace_back(kRenewHeader, MessageId(key.as_of));
   }
@@ -384,12 +385,12 @@ void HeldValues::Write(const Name& name, Key& key) {
                            version = key.version](const AddOutcome& outcome) {
     Key* const now = Find(name);
     if (now == nullptr || now->write != write) return;
-    if (!outcome.ok() && IsPassing(outcome) && outcome.error.code != Error::kClientClosed) {
-      const bool is_of_broker = outcome.error && outcome.error.code < Error::kClientClosed;
-      if (is_of_broker && std::exchange(noticed_, outcome.error.code) != outcome.error.code) {
+    if (!outcome.ok() && IsTransient(outcome) && outcome.error.code != Error::kClientClosed) {
+      const bool from_broker = outcome.error && outcome.error.code < Error::kClientClosed;
+      if (from_broker && std::exchange(reported_code_, outcome.error.code) != outcome.error.code) {
         core_.TellNotice(outcome.error);
       }
-      core_.SetAlarm(kWriteAgain, Queued([this, name, write] {
+      core_.SetAlarm(kWriteRetryDelay, Queued([this, name, write] {
                        Key* const later = Find(name);
                        if (later != nullptr && later->write == write) later->write = 0;
                        Reconcile(name);
@@ -397,8 +398,8 @@ void HeldValues::Write(const Name& name, Key& key) {
       return;
     }
     now->write = 0;
-    noticed_ = 0;
-    // After a refusal another release would be refused, too.
+    reported_code_ = 0;
+    // Do not repeat a refused release, because it would be refused again.
     if (releases) now->written = false;
     if (!releases) OnWritten(name, *now, version, outcome);
     Reconcile(name);
@@ -420,7 +421,8 @@ void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
   if (std::exchange(key.lease_number, number) != number) {
     Lose(key, "the broker removed the lease or granted it to another client");
   }
-  // A waiter may see no message for a long time, so only own writes have to come back.
+  // A waiter may see no message for a long time, so only this client's successful writes are
+  // expected in the subscription.
   Topic& topic = topics_.at(name.topic);
   if (is_taken && topic.epoch == 0) topic.epoch = key.as_of.epoch;
   if (key.as_of.epoch != topic.epoch) CheckEpochLater(name.topic);
@@ -462,7 +464,7 @@ bool HeldValues::Serve(const Name& name, Claimant& claimant) {
 
 void HeldValues::StopServing(Claimant& claimant) {
   if (claimant.requests == nullptr) return;
-  // On the executor, because anywhere else the end of a subscription waits for its handler.
+  // Unsubscribe on the executor, because on any other thread Unsubscribe waits for the handler.
   core_.CallInOrder([requests = std::move(claimant.requests)] { requests->Unsubscribe(); });
 }
 
@@ -484,7 +486,7 @@ void HeldValues::GiveUpLeases(const std::string& topic, Duration danger) {
   for (auto& [name, key] : found->second.keys) {
     if (key.claimants.empty() || !key.claimants.front().claim->IsOverdue(danger)) continue;
     Lose(key, "the client has not reached the topic's leader for almost leave_after");
-    Doubt(key);
+    MarkStale(key);
     Reconcile({topic, name});
   }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Keeps the values in the broker as the client's claims want them. For each topic it follows its
-// own keys in the log, and so learns of each that is removed, by whatever cause. Each key has at
-// most one write under way.
+// Reconciles the ephemeral keys in the broker with the client's claims. Follows its own keys in the
+// log of each topic, and so learns of every removal, whatever the cause. Each key has at most one
+// write in flight.
 //
 //     kToWrite ─ stored ─▶ kHeld ─ a later message without this holder, or a gap ─▶ kToWrite
 //         └─ CONDITION_FAILED ─▶ kTaken ─ a later removal, or a gap ─▶ kToWrite       (leases)
@@ -37,63 +37,66 @@ class HeldValues final : public LibraryPart {
   void Add(ClaimPointer claim, std::string data);
   void Update(ClaimPointer claim, std::string data);
   void Remove(ClaimPointer claim);
-  // The broker may have missed this client for so long in this topic.
+  // Gives up overdue leases. The topic's leader may have had no contact with this client for
+  // `danger`.
   void OnDanger(std::string topic, Duration danger);
-  // Ends the claims of leases, which the broker keeps until Drain, and takes no new claims. `done`
-  // gets those that may have held a lease, on any thread.
+  // Ends the claims of leases and refuses new claims. The broker keeps the leases until Drain.
+  // `done` runs on any thread, with the claims that may have held a lease.
   void EndLeases(std::function<void(std::vector<ClaimPointer>)> done);
-  // Ends all claims. A lease whose on_lost has not returned is left to expire. `done`, on any
-  // thread, when the broker has stored the releases of the others.
+  // Ends all claims. A lease whose on_lost has not returned is left to expire. `done` runs on any
+  // thread, once the broker has stored the other releases.
   void Drain(HandOver hand_over, std::function<void()> done);
-  // The client has a lease, or waits for one.
+  // Returns true if the client holds or awaits a lease.
   bool has_leases() const { return leases_ != 0; }
 
  private:
   struct Claimant {
     ClaimPointer claim;
     std::string data;
-    // To requests for the key, if the claim answers them.
+    // The subscription to requests for the key, if the claim answers them.
     std::shared_ptr<Subscription> requests{};
   };
   struct Key {
     enum class Stage : uint8_t { kToWrite, kHeld, kTaken, kToRelease };
-    // What a message says of the key.
+    // The state of the key according to a message in the log.
     struct Seen {
       Position position;
       bool has_value = false;
       bool is_mine = false;
-      // Of a lease that is free: how long other waiters go first.
+      // For a free lease, how long to wait so that earlier waiters go first.
       Duration wait{0};
     };
 
     Claim::Kind kind = Claim::Kind::kMember;
-    // A lease is for the first. Of members the last has the latest data.
+    // A lease belongs to the first claimant. For a member, the last claimant has the latest data.
     std::list<Claimant> claimants{};
     Stage stage = Stage::kToWrite;
-    // Not 0: the write with this number is under way, or waits to be repeated.
+    // The number of the write that is in flight or awaits a retry, or 0 if there is none.
     uint64_t write = 0;
-    // Rises when the write under way is not enough any more.
+    // Incremented when the write in flight becomes outdated.
     uint64_t version = 0;
-    // The versions at which a member's data last changed, and which the broker has stored.
+    // The version at which a member's data last changed, and the version that the broker has
+    // stored.
     uint64_t changed_at = 0;
     uint64_t stored_at = 0;
-    // The broker may count this client among the holders.
+    // True if the broker may count this client among the holders.
     bool written = false;
-    // Of the last outcome; older messages are no news.
+    // The position in the last publish result. Older messages are ignored.
     Position as_of{};
     std::optional<Seen> seen{};
     uint64_t lease_number = 0;
-    // Where the lease was freed, while the client waits for its turn.
+    // The position at which the lease was freed. Set while the client waits for its turn.
     std::optional<Position> freed_at{};
     // The last holder of a lease, between EndLeases and Drain. Nothing is written meanwhile.
     ClaimPointer stopping{};
   };
   struct Topic {
     Subscription log{};
-    // The same. Null: the keys were too many to name, so the log sends the messages of all.
+    // The subscription behind `log`, for changing its key filter. Null if the keys were too many to
+    // list, so that the subscription receives all keys.
     std::shared_ptr<LocalSubscription> selection{};
     bool confirmed = false;
-    // Of the log in which the subscription has a position; 0: none.
+    // The epoch of the log in which the subscription has a position, or 0 if it has none.
     uint64_t epoch = 0;
     bool epoch_check_due = false;
     std::map<std::string, Key, std::less<>> keys{};
@@ -107,18 +110,19 @@ class HeldValues final : public LibraryPart {
   void OnFailed(const Error& error) override;
 
   Key* Find(const Name& name);
-  // `keys`: none for all.
+  // Subscribes to the topic's log. Without `keys`, follows all keys.
   void Follow(const std::string& topic, std::optional<std::vector<std::string>> keys);
   void OnFollowRefused(const std::string& topic, const Error& error);
   void NoteEpoch(const std::string& topic, uint64_t epoch);
-  // Of all keys of the topic; `change` may set a key's stage.
+  // Reconciles all keys of the topic, after applying `change`, which may set a key's stage.
   void ReconcileAll(const std::string& topic, const std::function<void(Key&)>& change = {});
   // Takes the next step for the key, if one is due.
   void Reconcile(const Name& name);
-  void TakeSeen(const Name& name, Key& key);
-  // `next`: the header belfry-next.
-  Duration WaitBehind(std::string_view next) const;
-  // False: wait, the broker has not confirmed that requests for the key reach the claimant.
+  void ApplySeen(const Name& name, Key& key);
+  // Returns how long to wait before trying for a freed lease. `next` is the belfry-next header.
+  Duration WaiterDelay(std::string_view next) const;
+  // Subscribes the claimant to requests for the key, if it answers them. Returns false until the
+  // broker has confirmed that subscription.
   bool Serve(const Name& name, Claimant& claimant);
   void StopServing(Claimant& claimant);
   void Write(const Name& name, Key& key);
@@ -126,13 +130,13 @@ class HeldValues final : public LibraryPart {
   void OnMessage(const Message& message);
   void CheckEpochLater(const std::string& topic);
   void CheckEpoch(const std::string& topic);
-  // What is known of the key may be outdated; a write finds out.
-  static void Doubt(Key& key);
+  // Marks the key's state as possibly outdated, so that a new write verifies it.
+  static void MarkStale(Key& key);
   void Lose(Key& key, std::string_view why);
   void EndClaims(Key& key, const Error& why);
   void Forget(const Name& name);
   void WatchContact();
-  // Before the broker gives them to others. `danger`: so long it may have missed this client.
+  // Gives up overdue leases before the broker grants them to others. See OnDanger for `danger`.
   void GiveUpLeases(const std::string& topic, Duration danger);
 
   std::map<std::string, Topic, std::less<>> topics_;
@@ -140,8 +144,8 @@ class HeldValues final : public LibraryPart {
   std::atomic<size_t> leases_ = 0;
   bool watches_contact_ = false;
   bool draining_ = false;
-  // The last refusal of a write that may pass.
-  uint32_t noticed_ = 0;
+  // The code of the last transient write error that was reported.
+  uint32_t reported_code_ = 0;
   std::vector<std::function<void()>> drained_;
 };
 

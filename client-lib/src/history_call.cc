@@ -23,15 +23,16 @@ namespace {
 
 constexpr std::string_view kFetchMethod = "/belfry.v1.Broker/Fetch";
 
-// The call on the loop. It lives until it has ended there; the reader may have left before.
+// The part of a call that runs on the loop. Lives until the call has ended there, even if the
+// reader has left.
 class Stream final : private FetchConnection::User, public std::enable_shared_from_this<Stream> {
  public:
   // How the call reaches its node.
   struct Route {
     std::shared_ptr<NetworkLoop> loop;
-    // Gets the connection afterwards. May be null.
+    // Receives the connection after the call. May be null.
     std::shared_ptr<IdleConnections> pool;
-    // Null: a new connection is made with `options`.
+    // If null, a new connection is made with `options`.
     std::unique_ptr<FetchConnection> reused{};
     rpc::ClientOptions options{};
   };
@@ -54,7 +55,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   void Cancel() {
     reactor().Post([self = shared_from_this()] { self->End(Cancelled("cancelled")); });
   }
-  // Lets the next batch in.
+  // Resumes reading, to receive the next batch.
   void Resume() {
     reactor().Post([self = shared_from_this()] {
       if (self->call_ != nullptr) self->call_->ResumeReading();
@@ -73,7 +74,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
       }
     }
   }
-  // The same without blocking; `then` runs on the loop.
+  // Like Await, but does not block; `then` runs on the loop.
   void AwaitThen(Instant deadline, std::function<void()> then) {
     reactor().Post([self = shared_from_this(), deadline, then = std::move(then)]() mutable {
       self->waiter_ = std::move(then);
@@ -95,12 +96,12 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
     MutexLock lock(mutex_);
     return std::exchange(batch_, std::nullopt);
   }
-  // Why nobody was asked; none if the broker was.
-  Error no_login() {
+  // Returns the login error that prevented the call, if any.
+  Error login_error() {
     MutexLock lock(mutex_);
-    return no_login_;
+    return login_error_;
   }
-  // Once, when Await has found it.
+  // Returns the final status. Call once, after the call has ended.
   Status TakeEnd() {
     MutexLock lock(mutex_);
     return std::move(*ended_);
@@ -127,7 +128,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
 
   reactor::Reactor& reactor() const { return loop_->reactor(); }
 
-  // In a task of its own, because the waiter may end the call.
+  // Runs the waiter in a separate task, because it may end the call.
   void WakeWaiter() {
     if (waiter_) reactor().Post(std::exchange(waiter_, nullptr));
     timer_.reset();
@@ -143,8 +144,8 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
       MutexLock lock(mutex_);
       // The reader may have left meanwhile.
       if (ended_) return;
-      no_login_ = std::move(login.error);
-      if (no_login_) {
+      login_error_ = std::move(login.error);
+      if (login_error_) {
         ended_ = Status();
         changed_.notify_all();
         return WakeWaiter();
@@ -167,7 +168,8 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
     if (!opened) End(Unavailable("the broker is not accepting calls"));
   }
   void OnClosed(const Status& how) override {
-    // NOT_FOUND would say that the topic has no log; here it says that nobody listens.
+    // NOT_FOUND would mean that the topic has no log, but here it means that no broker is
+    // listening.
     End(how.ok() ? how : Unavailable(MessageOf(how)));
   }
   void OnBatch(FrameBytes batch) {
@@ -179,8 +181,8 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   }
 
   void OnCallClosed(const Status& how) {
-    // Before the reader wakes up, so that its next fetch finds the connection. NOT_FOUND is the
-    // normal answer for a topic without messages.
+    // Pool the connection before the reader wakes up, so that its next fetch finds it. NOT_FOUND is
+    // the normal answer for a topic without messages.
     if (pool_ != nullptr && (how.ok() || how.code() == StatusCode::kNotFound)) {
       pool_->Keep(std::move(connection_));
     }
@@ -191,7 +193,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   void End(const Status& how) {
     {
       MutexLock lock(mutex_);
-      // A Status that both threads hold would be freed by whichever is last.
+      // Make a deep copy: a Status that both threads share would be freed by whichever is last.
       if (!ended_) ended_ = MakeStatus(how.code(), MessageOf(how));
       changed_.notify_all();
     }
@@ -209,7 +211,7 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   const bool reused_;
   const Compression compression_;
 
-  // Of the loop's thread.
+  // The fields from here to `mutex_` are confined to the loop's thread.
   std::string authorization_;
   std::shared_ptr<Stream> self_;  // from DialAs to End
   std::unique_ptr<FetchConnection> connection_;
@@ -221,11 +223,11 @@ class Stream final : private FetchConnection::User, public std::enable_shared_fr
   std::condition_variable_any changed_;
   std::optional<FrameBytes> batch_ BELFRY_GUARDED_BY(mutex_);
   std::optional<Status> ended_ BELFRY_GUARDED_BY(mutex_);
-  Error no_login_ BELFRY_GUARDED_BY(mutex_);
+  Error login_error_ BELFRY_GUARDED_BY(mutex_);
 };
 
-// The Admin service fails with plain gRPC codes.
-void TellAsAdmin(const Status& status, Error& error) {
+// Translates the plain gRPC codes that the Admin service fails with.
+void TranslateAdminStatus(const Status& status, Error& error) {
   constexpr std::pair<StatusCode, ErrorCode> kCodes[] = {
       {StatusCode::kAborted, ErrorCode::kConditionFailed},
       {StatusCode::kInvalidArgument, ErrorCode::kInvalidOption},
@@ -260,7 +262,7 @@ class HistoryCall final : public FetchCall {
 
  private:
   Answer TakeAnswer() {
-    // First, because a last batch comes before the end.
+    // Check for the end first, so that a last batch that arrives just before the end is not missed.
     const bool late = !stream_->has_ended();
     Answer answer;
     answer.batch = stream_->TakeBatch();
@@ -273,12 +275,12 @@ class HistoryCall final : public FetchCall {
       answer.error = MakeError(ErrorCode::kTimeout, "the broker did not respond in time");
       return answer;
     }
-    answer.error = stream_->no_login();
+    answer.error = stream_->login_error();
     if (answer.error) return answer;
     const Status status = stream_->TakeEnd();
     answer.no_log = status.code() == StatusCode::kNotFound;
     if (!status.ok()) answer.error = FromStatus(status);
-    if (!stream_->fetches()) TellAsAdmin(status, answer.error);
+    if (!stream_->fetches()) TranslateAdminStatus(status, answer.error);
     if (status.code() == StatusCode::kUnimplemented && stream_->fetches()) {
       answer.error =
           MakeError(ErrorCode::kUnsupported, "the broker does not support replay topics");

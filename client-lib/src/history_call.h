@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The real fetch: the call /belfry.v1.Broker/Fetch on a connection that no other call uses
-// meanwhile (fetch_connection.h). One batch is handed over at a time; HTTP/2 holds back the rest.
+// The network implementation of Fetcher: calls /belfry.v1.Broker/Fetch on a connection that no
+// other call uses meanwhile (fetch_connection.h). One batch is handed over at a time; HTTP/2 flow
+// control holds back the rest.
 //
 // Threads: as fetch_call.h says; the connection lives on the client's event loop, or, for a fetch
 // from inside a callback on that loop, on one of its own. Errors: a gRPC status becomes an Error.

@@ -13,7 +13,7 @@
 namespace belfry::client {
 namespace {
 
-// Another node may answer; of what this one says, no other would say otherwise.
+// Returns true if another node may succeed. For other errors, all nodes would give the same answer.
 bool TryElsewhere(const FetchResult& result) {
   return result.found &&
          (result.error.code == Error::kConnectionLost || result.error.code == Error::kTimeout ||
@@ -21,9 +21,11 @@ bool TryElsewhere(const FetchResult& result) {
           result.error.code == Error::kNodeJoining);
 }
 
-// A run without messages: nothing is left before it. With a gap it stands before the first message.
-// Or the answer to a count. Returns whether it has a gap.
-bool NoteRemoved(const DeliverBatch& batch, const FetchGapVisitor& on_gap, FetchResult& result) {
+// Handles a batch without messages, which is the answer to a count, or has a run that says that
+// nothing is left before it. A batch with a gap precedes the first message. Returns true if the
+// batch has a gap.
+bool HandleEmptyBatch(const DeliverBatch& batch, const FetchGapVisitor& on_gap,
+                      FetchResult& result) {
   v1::MessageBatch wire;
   const std::string_view bytes = batch.frame.bytes;
   if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
@@ -171,7 +173,7 @@ bool HistoryRead::Take(FetchCall::Answer answer) {
   if (has_entry && result_.error.code == Error::kConnectionLost) result_.error = Error();
   if (has_visited_ || has_gap_ || !TryElsewhere(result_)) return false;
   if (reused && result_.error.code == Error::kConnectionLost) {
-    // The node may be well, and only the old connection dead.
+    // The node may be healthy, and only the reused connection broken.
     connection_ = Fetcher::Connection::kNew;
   } else {
     ++next_endpoint_;
@@ -186,7 +188,8 @@ bool HistoryRead::Visit(FrameBytes bytes) {
                               "the broker sent a batch that this client cannot read");
     return false;
   }
-  if (batch->records.empty()) has_gap_ = NoteRemoved(*batch, visitors_.on_gap, result_) || has_gap_;
+  if (batch->records.empty())
+    has_gap_ = HandleEmptyBatch(*batch, visitors_.on_gap, result_) || has_gap_;
   for (uint32_t i = 0; i < batch->records.size(); ++i) {
     const Record& record = batch->records[i];
     ++result_.messages;

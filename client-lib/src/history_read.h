@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One read of history: asks one node after the other until one answers, and visits what it sends.
-// Its owner waits for each answer, by blocking or with a callback:
+// One read of history: tries the nodes in turn until one answers, and visits the messages that it
+// sends. The owner waits for each answer, by blocking or with a callback:
 //
 //   for (bool more = read.Begin(); more;) more = read.Take(read.call()->Next(patience));
 //
@@ -21,7 +21,7 @@
 
 namespace belfry::client {
 
-// What the reads of a client share: the nodes, and the calls that are under way.
+// The state that all reads of a client share: the endpoints, and the calls in flight.
 class ReadRoutes {
  public:
   // `discovered` returns further endpoints, which are tried last.
@@ -29,10 +29,10 @@ class ReadRoutes {
   ReadRoutes(std::vector<std::string> endpoints, std::unique_ptr<Fetcher> fetcher,
              Endpoints discovered);
 
-  // `first`, unless it is empty, and then the others.
+  // Returns `first`, unless it is empty, followed by the other endpoints.
   std::vector<std::string> EndpointsFrom(const std::string& first) const;
   Fetcher& fetcher() { return *fetcher_; }
-  // Close cancels a call between these two. False: it has been called already.
+  // Close cancels a call between Enter and Leave. Enter returns false after Close.
   bool Enter(const std::shared_ptr<FetchCall>& call);
   void Leave(const std::shared_ptr<FetchCall>& call);
   void Close();
@@ -50,20 +50,20 @@ class ReadRoutes {
 // What to read, and from which node first.
 struct ReadQuery {
   static ReadQuery OfFetch(std::string_view topic, const FetchOptions& options, std::string first);
-  // FetchResult::messages is then the number of keys that have a value.
+  // Builds a count query, for which FetchResult::messages is the number of keys that have a value.
   static ReadQuery OfCount(std::string_view topic, std::chrono::milliseconds patience,
                            std::string first);
 
   v1::FetchRequest request;
   std::chrono::milliseconds patience{};
   std::string first;
-  // Why it cannot be read.
+  // Set if the query is invalid.
   Error wrong;
 };
 
 class HistoryRead {
  public:
-  // They must outlive the read.
+  // The visitors must outlive the read.
   struct Visitors {
     const FetchVisitor& on_message;
     // May be empty.
@@ -75,17 +75,17 @@ class HistoryRead {
   HistoryRead(const HistoryRead&) = delete;
   HistoryRead& operator=(const HistoryRead&) = delete;
 
-  // Both return whether call() has more to say.
+  // Begin and Take return true if another answer of call() must be awaited.
   bool Begin();
   bool Take(FetchCall::Answer answer);
   const std::shared_ptr<FetchCall>& call() const { return call_; }
   std::chrono::milliseconds patience() const { return query_.patience; }
-  // Once there is no more.
+  // Call after Begin or Take has returned false.
   FetchResult TakeResult();
 
  private:
   bool CallNextNode();
-  // False: the read ends here.
+  // Returns false if the read must end.
   bool Visit(FrameBytes bytes);
 
   ReadRoutes& routes_;
@@ -99,7 +99,7 @@ class HistoryRead {
   Fetcher::Connection connection_ = Fetcher::Connection::kIdleOrNew;
   std::shared_ptr<FetchCall> call_;
   FetchResult result_;
-  // The application has seen something, so the read cannot begin again.
+  // Once the application has seen a message or a gap, the read cannot restart on another node.
   bool has_visited_ = false;
   bool has_gap_ = false;
 };

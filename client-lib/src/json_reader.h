@@ -3,8 +3,8 @@
 // Reads JSON of a known shape, value by value. The library has no JSON dependency, so that
 // applications need none.
 //
-// Threads: Confined to the caller. Errors: a function returns false if the text has something else
-// at this place. The reader is of no use after that.
+// Threads: Confined to the caller. Errors: a method returns false if the next value is not of the
+// expected kind. The reader is unusable after that.
 #pragma once
 
 #include <algorithm>
@@ -100,7 +100,7 @@ class JsonReader {
     return Take(close);
   }
 
-  // After a backslash.
+  // Decodes the escape sequence after a backslash.
   bool Unescape(std::string* value) {
     constexpr std::string_view kEscapes = "\"\\/bfnrt";
     constexpr std::string_view kMeanings = "\"\\/\b\f\n\r\t";
@@ -112,7 +112,7 @@ class JsonReader {
     }
     uint32_t code = 0;
     if (escape != 'u' || !FourHexDigits(&code) || code >> 10 == 0x37) return false;
-    // A pair of surrogates.
+    // A high surrogate must be followed by a low surrogate.
     if (code >> 10 == 0x36) {
       uint32_t low = 0;
       if (!Take("\\u") || !FourHexDigits(&low) || low >> 10 != 0x37) return false;

@@ -14,7 +14,7 @@ bool LibraryPart::Open() {
   if (stage_ == Stage::kClosed) Run([this] { OnFailed(MakeError(ErrorCode::kClientClosed)); });
   if (stage_ != Stage::kUnused) return stage_ == Stage::kOpen;
   stage_ = Stage::kOpening;
-  // The name of the topic has the user in it.
+  // Wait for the welcome, because the topic's name contains the user.
   core_.AfterWelcome(Queued([this] { Subscribe(); }));
   return false;
 }

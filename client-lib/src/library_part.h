@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What Requests and HeldValues have in common. Both are built on publishes and subscriptions, and
+// The base class of Requests and HeldValues. Both are built on publishes and subscriptions, and
 // must not depend on the application's executor, whose threads may be waiting for them. So their
-// events arrive on any thread, mostly the network thread, and run in a SerialQueue. Each of the two
-// subscribes to a topic of its own (common/topic/client_topics.h) when it is first used.
+// events arrive on any thread, mostly the network thread, and run in a SerialQueue. Each part
+// subscribes to a private topic (common/topic/client_topics.h) when it is first used.
 //
-// Threads: the protected members are confined to the queue, but for Run, Queued and core_.
+// Threads: the protected members are confined to the queue, except Run, Queued and core_.
 // Ownership: by the ClientCore, which events keep alive while they run.
 #pragma once
 
@@ -25,7 +25,7 @@ class ClientCore;
 
 class LibraryPart {
  public:
-  // Ends all that is under way with kClientClosed.
+  // Fails all pending operations with kClientClosed.
   void Close();
 
  protected:
@@ -33,8 +33,8 @@ class LibraryPart {
   ~LibraryPart() = default;
 
   void Run(std::function<void()> task) { queue_.Run(std::move(task)); }
-  // A callback that runs `task` in the queue with copies of its arguments, if the client is still
-  // there.
+  // Returns a callback that runs `task` in the queue with copies of its arguments, if the client
+  // still exists.
   template <class Task>
   auto Queued(Task task) {
     return [this, core = weak_core_, task = std::move(task)](const auto&... arguments) {
@@ -42,7 +42,8 @@ class LibraryPart {
     };
   }
 
-  // Subscribes to the own topic, unless that has begun. False: wait for OnOpen or OnFailed.
+  // Subscribes to the private topic, unless that has begun. Returns false if the subscription is
+  // not confirmed yet; OnOpen or OnFailed then follows.
   bool Open();
   const std::string& own_topic() const { return own_topic_; }
 
@@ -53,7 +54,7 @@ class LibraryPart {
 
   virtual void OnOpen() = 0;
   virtual void OnOwnMessage(const Message& /*message*/) {}
-  // The own topic cannot be used. The next call of Open tries again.
+  // Called when the private topic cannot be used. The next call of Open tries again.
   virtual void OnFailed(const Error& error) = 0;
 
   void Subscribe();

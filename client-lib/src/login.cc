@@ -12,10 +12,10 @@
 namespace belfry {
 namespace {
 
-// No token is longer; this stops at a device or a log given by mistake.
+// No token is this long. The limit stops the read if the path names a device or a log by mistake.
 constexpr size_t kSecretBytesMax = size_t{64} << 10;
 
-Credentials Nothing(const std::string& path, std::string_view what) {
+Credentials TokenFileError(const std::string& path, std::string_view what) {
   Credentials none;
   none.error = client::MakeError(ErrorCode::kInvalidOption,
                                  "the token file \"" + ShownPath(path) + "\" " + std::string(what));
@@ -26,16 +26,16 @@ Credentials ReadToken(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   std::string bytes(kSecretBytesMax + 1, '\0');
   file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-  // At the end of a short file there are fewer; what cannot be read has none.
-  if (!file.eof() && !file) return Nothing(path, "cannot be read");
+  // A short file sets both eofbit and failbit. A failure without eofbit is a real error.
+  if (!file.eof() && !file) return TokenFileError(path, "cannot be read");
   bytes.resize(static_cast<size_t>(file.gcount()));
   if (bytes.size() > kSecretBytesMax)
-    return Nothing(path, "is larger than 64 KiB, so it cannot be a token file");
+    return TokenFileError(path, "is larger than 64 KiB, so it cannot be a token file");
   const StatusOr<std::string> text = DecodeSavedText(bytes);
-  if (!text.ok()) return Nothing(path, MessageOf(text.status()));
+  if (!text.ok()) return TokenFileError(path, MessageOf(text.status()));
   const std::string_view line = std::string_view(*text).substr(0, text->find('\n'));
   const size_t end = line.find_last_not_of(" \t\r");
-  if (end == std::string_view::npos) return Nothing(path, "has no token on its first line");
+  if (end == std::string_view::npos) return TokenFileError(path, "has no token on its first line");
   Credentials credentials;
   credentials.token = line.substr(0, end + 1);
   return credentials;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Asks the application who this client is, one question after the other, on an executor of its own:
-// the answer may take long, and neither heartbeats nor handlers may wait for it.
+// Calls the application's Login, one call at a time, on a dedicated executor: a Login may be slow,
+// and must delay neither heartbeats nor handlers.
 //
-// Lifecycle: shared by all that make connections; keeps its executor.
+// Lifecycle: shared by everything that makes connections; keeps its executor alive.
 // Threads: Thread-safe.
 #pragma once
 
@@ -19,22 +19,22 @@
 namespace belfry::client {
 
 struct LoginAnswer {
-  // Why there are no credentials, or none that can be sent.
+  // Set if there are no credentials, or if they cannot be sent.
   Error error = {};
-  // The metadata "authorization" of a call.
+  // The value of a call's "authorization" metadata.
   std::string authorization = {};
-  // What renews a session; empty if a password stands for the user.
+  // The token that renews a session. Empty for a password login.
   std::string token = {};
 };
 
 class LoginCaller {
  public:
-  // The application's function threw; what it said.
+  // Receives the text of an exception that the Login threw.
   using ThrewCall = std::function<void(std::string_view what)>;
 
   LoginCaller(Login login, const std::shared_ptr<Executor>& executor, ThrewCall on_threw);
 
-  // `then` runs on the executor, too, unless `has_left` says by its turn that nobody waits.
+  // Calls the Login and then `then` on the executor. Skips both if `has_left` returns true by then.
   void Ask(std::function<void(LoginAnswer)> then, std::function<bool()> has_left = nullptr);
 
   CallbackRunner& runner() { return *runner_; }
@@ -42,7 +42,7 @@ class LoginCaller {
  private:
   struct Asked;
 
-  const std::shared_ptr<const Asked> asked_;  // also the tasks'
+  const std::shared_ptr<const Asked> asked_;  // shared with posted tasks
   const std::shared_ptr<CallbackRunner> runner_;
 };
 

@@ -12,13 +12,13 @@ namespace {
 
 using std::chrono::microseconds;
 
-// Beside a task of this length, a switch of threads hardly counts.
+// For a task this long, the cost of a thread switch is negligible.
 constexpr Duration kSlowTask = microseconds(50);
-// The weight of a task in the average, and the most that it counts for: one task that has lost its
-// processor does not make the client slow, but two do.
+// The inverse weight of a task in the moving average, and a cap on its time: one preempted task
+// does not mark the client as slow, but two do.
 constexpr int kTasksInAverage = 8;
 constexpr Duration kTaskTimeMax = microseconds(250);
-// Then the loop reads on, while the client's own thread does the rest.
+// After this time the loop resumes reading, and the client's own thread runs the remaining tasks.
 constexpr Duration kLoopTimeMax = microseconds(500);
 
 thread_local constinit bool task_has_waited = false;
@@ -46,7 +46,7 @@ void LoopRunner::Submit(Task task) {
     if (place_ != Place::kNobody) return;
     after_turn = turn == loop_ && !slow();
     place_ = after_turn ? Place::kAfterTurn : Place::kOwnThread;
-    // Under the lock, so that it is never idle while it has a task.
+    // Retain under the lock, so that the runner never appears idle while it has a task.
     Retain();
   }
   if (after_turn) return turn->RunAfterTurn({shared_from_this(), this});

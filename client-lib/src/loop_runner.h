@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The default executor: runs a client's tasks one at a time and in order. Tasks that a turn of the
-// client's event loop has posted run after that turn, on its thread (loop_threads.h). Others run on
-// a thread of the client's own, and so do all while they are slow, or wait for the network.
+// The default executor: runs a client's tasks one at a time and in order. Tasks that are posted in
+// a turn of the client's event loop run after that turn, on its thread (loop_threads.h). Other
+// tasks run on the client's own thread, as do all tasks while they are slow or wait for the
+// network.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -21,18 +22,19 @@ namespace belfry::client {
 
 class LoopRunner final : public CallbackRunner, public LoopThreads::Job {
  public:
-  // `own_thread`: a pool of one. Tasks have the signal mask of this thread.
+  // `own_thread` is a pool with one thread. Tasks run with the calling thread's signal mask.
   LoopRunner(std::shared_ptr<Executor> own_thread, const LoopThreads& loop);
 
-  // This thread is about to wait for an event loop, or returns a future for that. If it runs a
-  // task, the loop must not wait for that.
+  // Call before waiting for an event loop, or before returning a future that depends on one. If
+  // this thread is running a task, the loop moves to another thread instead of waiting for the
+  // task.
   static void BeforeWait();
 
   void Hurry() override;
   bool StartsAtOnce() const override { return is_idle(); }
 
  private:
-  // Who runs the tasks that are there.
+  // Where the queued tasks run.
   enum class Place : uint8_t { kNobody, kAfterTurn, kLoopThread, kOwnThread };
 
   void Submit(Task task) override;
@@ -42,7 +44,8 @@ class LoopRunner final : public CallbackRunner, public LoopThreads::Job {
   void OnDone() override { Release(); }
 
   void PostToOwnThread();
-  // `from`: the place that gives this thread the tasks. Returns when it ended.
+  // Runs the queued tasks if they are still assigned to `from`. Returns the time at which it
+  // finished.
   Instant WorkOff(Place from, Instant now);
   bool slow() const BELFRY_REQUIRES(tasks_mutex_);
 
@@ -51,7 +54,7 @@ class LoopRunner final : public CallbackRunner, public LoopThreads::Job {
   Mutex tasks_mutex_;
   RingQueue<Task, 2> tasks_ BELFRY_GUARDED_BY(tasks_mutex_);
   Place place_ BELFRY_GUARDED_BY(tasks_mutex_) = Place::kNobody;
-  // A moving average.
+  // The moving average of the tasks' run time.
   Duration task_time_ BELFRY_GUARDED_BY(tasks_mutex_){0};
 };
 

@@ -17,16 +17,16 @@
 namespace belfry::client {
 namespace {
 
-// A job may take at least so long. The alarm is set to twice as much, so that it need not be set
-// again for each job.
+// A job may run at least this long before a standby takes over. The alarm is set to twice this
+// time, so that it need not be set again for each job.
 constexpr Duration kJobPatience = std::chrono::milliseconds(1);
-// With two, handlers that block now and then do not start a thread each time.
+// With two standbys, handlers that block now and then do not start a thread each time.
 constexpr int kStandbysMax = 2;
 
 struct ThisThread {
   LoopThreads* in_turn = nullptr;
   LoopThreads* in_job = nullptr;
-  // Otherwise it blocks all.
+  // True if the thread has a job's signal mask, `signals`. Otherwise it blocks all signals.
   bool has_signals = false;
   sigset_t signals = {};
 };
@@ -34,7 +34,8 @@ thread_local constinit ThisThread this_thread;
 
 Instant Now() { return std::chrono::steady_clock::now(); }
 
-// A process that a handler starts inherits the mask, and would never take SIGTERM with ours.
+// A process that a handler starts inherits the signal mask, and would never receive SIGTERM with
+// the library's mask.
 void AdoptSignals(const sigset_t& signals) {
   ThisThread& thread = this_thread;
   if (thread.has_signals && std::memcmp(&thread.signals, &signals, sizeof(signals)) == 0) return;
@@ -131,8 +132,9 @@ bool LoopThreads::StandBy() {
       if (--standbys_ > 0) SetAlarm(Now());
       return false;
     }
-    if (Now() < alarm_at_ || alarm_at_ == Instant()) continue;  // moved since
-    // So that the next job sets it, even if the leader has read the clock long before.
+    if (Now() < alarm_at_ || alarm_at_ == Instant()) continue;  // the alarm was moved
+    // Clear the time so that the next job sets the alarm, even if the leader read the clock long
+    // ago.
     alarm_at_ = Instant();
     if (std::exchange(busy_leader_, nullptr) == nullptr) continue;
     --standbys_;
@@ -149,10 +151,10 @@ bool LoopThreads::RunJobs(Member& self) {
     if (BeginJob(self, now)) {
       AdoptSignals(job->signals());
       this_thread.in_job = this;
-      // The system calls above are not the job's time.
+      // Read the clock again, so that the system calls above do not count as the job's time.
       now = job->Run(Now());
       this_thread.in_job = nullptr;
-      // A handler has forked, and has returned in the child: the sockets are the parent's.
+      // If a handler forked and returned in the child, stop here: the sockets belong to the parent.
       while (origin_.forked()) pause();
       leads = EndJob(self);
     } else {
@@ -163,7 +165,8 @@ bool LoopThreads::RunJobs(Member& self) {
   }
   jobs_.ShrinkIfSparse();
   if (is_sparse) {
-    // Otherwise the next job moves the alarm before it can wake a standby for nothing.
+    // Disarm the alarm between infrequent jobs. Frequent jobs postpone it before it can wake a
+    // standby.
     const MutexLock lock(mutex_);
     if (standbys_ > 0 && !joined_) SetAlarm(Instant());
   }

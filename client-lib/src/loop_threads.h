@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The threads of one event loop, "belfry-network". One of them leads: it takes the loop's turns,
-// and after each runs the jobs that the turn has brought, which call the application's handlers. So
-// a message reaches its handler without a switch of threads.
+// The threads of one event loop, "belfry-network". One thread is the leader: it runs the loop's
+// turns, and after each turn the jobs that the turn queued, which call the application's handlers.
+// So a message reaches its handler without a thread switch.
 //
-// A job may block. A standby thread waits for an alarm, which goes off when a job has taken one to
-// two milliseconds, and then leads in the other's place, with the jobs that are left.
+// A job may block. A standby thread waits for an alarm, which fires when a job has run for one to
+// two milliseconds. The standby then becomes the leader, and runs the remaining jobs.
 //
 //     leads --(alarm)--> finishes its job --> stands by --(alarm)--> leads
 //
@@ -30,13 +30,13 @@ class LoopThreads : public std::enable_shared_from_this<LoopThreads> {
  public:
   class Job {
    public:
-    // The signal mask under which it runs.
+    // The signal mask under which the job runs.
     virtual const sigset_t& signals() const = 0;
-    // Returns when it ended.
+    // Runs the job, and returns the time at which it finished.
     virtual Instant Run(Instant now) = 0;
-    // Instead of Run, if no thread can stand by: it must run elsewhere.
+    // Called instead of Run if no standby thread is available. The job must run on another thread.
     virtual void RunElsewhere() = 0;
-    // After either. Calls nothing of the application.
+    // Called after Run or RunElsewhere. Must not call application code.
     virtual void OnDone() = 0;
 
    protected:
@@ -48,18 +48,18 @@ class LoopThreads : public std::enable_shared_from_this<LoopThreads> {
   LoopThreads(const LoopThreads&) = delete;
   LoopThreads& operator=(const LoopThreads&) = delete;
 
-  // Throws std::system_error if the system has no thread to spare.
+  // Throws std::system_error if no thread can be started.
   void Start();
-  // Does not wait for this very thread, nor for one that is in a job.
+  // Joins the threads, except the calling thread and threads that are running a job.
   void Join();
 
-  // Those whose turn this thread takes now; null: none.
+  // Returns the LoopThreads whose turn the calling thread is running, or null.
   static LoopThreads* InTurn();
-  // Only in a turn.
+  // Call only during a turn.
   void RunAfterTurn(std::shared_ptr<Job> job) { jobs_.push_back(std::move(job)); }
-  // If this thread is in a job, which is about to wait: a standby leads at once.
+  // If the calling thread is running a job, makes a standby the leader at once. Call before a wait.
   static void HandOver();
-  // This thread blocks all signals again, until its next job.
+  // Blocks all signals on the calling thread again, until its next job.
   static void BlockSignals();
 
  private:
@@ -71,27 +71,27 @@ class LoopThreads : public std::enable_shared_from_this<LoopThreads> {
 
   void AddThread(bool leads) BELFRY_REQUIRES(mutex_);
   void Main(Place self, bool leads);
-  // False, for both: the loop has stopped.
+  // Lead and StandBy return false when the loop has stopped.
   bool Lead(Member& self);
   bool StandBy();
-  // False: another thread leads by now.
+  // Returns false if another thread has become the leader.
   bool RunJobs(Member& self);
-  // False: no thread can stand by.
+  // Returns false if no standby thread is available.
   bool BeginJob(Member& self, Instant now);
-  // False: another thread leads by now.
+  // Returns false if another thread has become the leader.
   bool EndJob(Member& self);
-  // Instant(): none.
+  // Instant() disarms the alarm.
   void SetAlarm(Instant at) BELFRY_REQUIRES(mutex_);
 
   const ProcessOrigin origin_;
   const std::function<bool()> take_turn_;
-  // Of the thread that leads.
+  // The next two fields are confined to the leader.
   RingQueue<std::shared_ptr<Job>> jobs_;
   Instant last_job_at_{};
 
   Mutex mutex_;
   std::list<Member> members_ BELFRY_GUARDED_BY(mutex_);
-  // The last one that was not needed any more. The next such joins it.
+  // The last surplus thread to exit. The next surplus thread joins it.
   std::thread retired_ BELFRY_GUARDED_BY(mutex_);
   int standbys_ BELFRY_GUARDED_BY(mutex_) = 0;
   // The leader, while it is in a job.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Turns the changes of a Mirror into events of members. A member's value also changes when a second
-// client joins with it, or one of several leaves; that is no event, unless the data has changed.
+// Turns the changes of a Mirror into member events. A member's value also changes when a second
+// client joins as that member, or one of several leaves. Such a change causes no event unless the
+// data differs.
 //
-// Threads: calls come one after the other, as those of a ChangeHandler.
+// Threads: calls are serialized, like those of a ChangeHandler.
 #pragma once
 
 #include <functional>

@@ -24,27 +24,27 @@ bool MirrorTable::Take(const Message& message) {
     known->second.pass = topic.pass;
     return false;
   }
-  // The frame that it came in would stay with it.
+  // Copy the record, so that the entry does not keep its whole frame alive.
   const Entry entry{Message(CopyRecord(*message.record_)), topic.pass};
   if (topic.entries.insert_or_assign(std::string(message.key()), entry).second) ++size_;
   return true;
 }
 
 void MirrorTable::OnMessage(const Message& message) {
-  // Without a position it is of a topic without a log, which has no values.
+  // A message without a position is from a topic without a log, which has no values.
   if (message.position() && Take(message) && on_change_) {
     on_change_(message, message.payload().empty());
   }
 }
 
 void MirrorTable::OnAttached(const TopicAttached& attached) {
-  // Those that are known stay until the new ones have come.
+  // Keep the known values until the new ones have arrived.
   if (attached.verdict == Verdict::kResumed) return;
   {
     MutexLock lock(mutex_);
     ++topics_[attached.topic].pass;
   }
-  // A new log without messages: no values come.
+  // No values follow for a new, empty log.
   if (attached.head == 0) OnValuesSent(attached.topic);
 }
 

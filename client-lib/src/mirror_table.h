@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The inside of a Mirror. Values of a topic may come again, all of them: those that have not come
-// when the last one has are gone.
+// The entries of a Mirror. The broker may resend all values of a topic. At the end of such a pass,
+// the table removes the entries that were not resent.
 //
 //   attached   [a=1 b=2 c=3]   pass 1
 //   attached   a=1 c=4         pass 2: a is known, c has changed
@@ -56,7 +56,7 @@ class MirrorTable {
     uint32_t pass = 0;
   };
 
-  // False: nothing has changed.
+  // Applies a message. Returns false if nothing changed.
   bool Take(const Message& message) BELFRY_EXCLUDES(mutex_);
 
   const ChangeHandler on_change_;

@@ -17,8 +17,8 @@
 namespace belfry::client {
 namespace {
 
-// The loops of a process. A forked child makes another one, and leaves that of its parent alone:
-// threads that the child does not have may hold the mutex.
+// The loops of a process. A forked child creates a new instance and leaves the parent's alone,
+// because a thread that the child lacks may hold the mutex.
 struct SharedLoops {
   const ProcessOrigin origin;
   Mutex mutex;
@@ -35,9 +35,9 @@ SharedLoops& LoopsOfThisProcess() {
   return *known;
 }
 
-// What is never filled is never touched.
+// Pages of the buffer that are never filled use no memory.
 constexpr size_t kReadBufferBytes = 256 << 10;
-// Handlers run between turns.
+// Limits the bytes read in one turn, because handlers run only between turns.
 constexpr size_t kTurnBytes = 256 << 10;
 
 }  // namespace
@@ -69,7 +69,7 @@ struct NetworkLoop::Inside final : private reactor::Reactor::Drain {
   reactor::Reactor reactor{0, clock};
   Mutex mutex;
   std::vector<std::shared_ptr<Writer>> writers BELFRY_GUARDED_BY(mutex);
-  // Of the turn; kept for its capacity.
+  // The writers of the current turn. A member, so that its capacity is reused.
   std::vector<std::shared_ptr<Writer>> writing;
 };
 
@@ -86,7 +86,7 @@ std::shared_ptr<NetworkLoop> NetworkLoop::Get(bool shared, Error* error) {
 std::shared_ptr<NetworkLoop> NetworkLoop::Share() {
   SharedLoops& shared = LoopsOfThisProcess();
   std::shared_ptr<NetworkLoop> least;
-  // Only afterwards: with the last reference a loop waits for its thread.
+  // Declared before the lock, because dropping a loop's last reference waits for its thread.
   std::vector<std::shared_ptr<NetworkLoop>> there;
   MutexLock lock(shared.mutex);
   std::erase_if(shared.loops, [](const auto& loop) { return loop.expired(); });
@@ -98,7 +98,7 @@ std::shared_ptr<NetworkLoop> NetworkLoop::Share() {
     shared.loops.push_back(least);
     return least;
   }
-  // Each client holds as many references as any other.
+  // Every client holds the same number of references, so use_count ranks the loops by clients.
   return *std::min_element(there.begin(), there.end(), [](const auto& one, const auto& other) {
     return one.use_count() < other.use_count();
   });

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An event loop and its threads (loop_threads.h): everything of a client that touches a socket
-// happens there. Clients share the loops, one for each processor at most.
+// An event loop and its threads (loop_threads.h), which do all socket I/O of a client. Clients
+// share the loops, of which there is at most one per CPU.
 //
-// Lifecycle: made, and it runs; ends with its last reference, which may be dropped on one of its
-// threads: then that thread finishes its turn and cleans up behind it.
+// Lifecycle: runs from construction until its last reference is dropped. If that happens on one of
+// the loop's threads, that thread finishes its turn and then cleans up.
 // Threads: Thread-safe; what lives on the reactor is confined to it.
 #pragma once
 
@@ -19,8 +19,8 @@ namespace belfry::client {
 
 class NetworkLoop {
  public:
-  // A new loop, or with `shared` one of the process's. Null and *error if the system has no
-  // descriptors for it.
+  // Returns a new loop or, with `shared`, one of the process's shared loops. Returns null and sets
+  // *error if the system is out of descriptors or threads.
   static std::shared_ptr<NetworkLoop> Get(bool shared, Error* error);
 
   NetworkLoop();
@@ -30,15 +30,16 @@ class NetworkLoop {
 
   reactor::Reactor& reactor();
   const LoopThreads& threads() const { return *threads_; }
-  // This thread has the loop's turn, and must not wait for it.
+  // Returns true if the calling thread is running the loop's turn, and so must not wait for the
+  // loop.
   bool InThread() const;
-  // For a client that ends: waits until all that was posted has run and is destroyed, and the loop
-  // has let go of the client's signal mask. Not in a turn.
+  // Waits until all posted tasks have run and been destroyed, and the loop has dropped the client's
+  // signal mask. Called when a client ends. Do not call during a turn.
   void AwaitTurn();
-  // Of its connections (rpc::ClientOptions::read_buffer).
+  // The read buffer that the loop's connections share (rpc::ClientOptions::read_buffer).
   std::span<char> read_buffer();
 
-  // Other threads have left something to be written.
+  // Writes the data that other threads have queued for a connection.
   class Writer {
    public:
     virtual void WriteNow() = 0;
@@ -46,18 +47,18 @@ class NetworkLoop {
    protected:
     ~Writer() = default;
   };
-  // WriteNow comes within the next turn, or at once on this thread if `here` and the loop waits.
-  // Thread-safe.
+  // Calls WriteNow in the next turn, or at once on this thread if `here` is set and the loop is
+  // idle. Thread-safe.
   void Write(std::shared_ptr<Writer> writer, bool here);
 
  private:
   struct Inside;
 
-  // The loop of this process that has the least to do. Another one as long as there are fewer than
-  // processors and none is free.
+  // Returns a new shared loop while the process has fewer loops than CPUs, and otherwise the loop
+  // with the fewest clients.
   static std::shared_ptr<NetworkLoop> Share();
 
-  const std::shared_ptr<Inside> inside_;  // also the threads'
+  const std::shared_ptr<Inside> inside_;  // shared with the threads
   const std::shared_ptr<LoopThreads> threads_;
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What becomes of problems that no callback of the application takes.
+// Helpers for reporting problems that no application callback handles.
 //
 // Threads: a NoticeLimiter is Confined to its owner; the functions are Thread-safe.
 #pragma once
@@ -17,13 +17,13 @@
 
 namespace belfry::client {
 
-// `subject`: "the subscription to orders.eu".
+// `subject` is a phrase such as "the subscription to orders.eu".
 inline Error RefusalOf(std::string_view subject, Error why) {
   why.text = std::string(subject) + " was refused: " + why.text;
   return why;
 }
 
-// One line on standard error.
+// Prints the notice as one line on standard error.
 inline void PrintNotice(const Error& notice) {
   std::string line = "belfry: " + ToString(notice);
   for (char& byte : line) {
@@ -32,7 +32,7 @@ inline void PrintNotice(const Error& notice) {
   (void)std::fprintf(stderr, "%s\n", line.c_str());
 }
 
-// For problems that may come with every message: lets each code through once a minute.
+// Rate-limits problems that may recur with every message: admits each error code once a minute.
 class NoticeLimiter {
  public:
   bool Admits(uint32_t code, Instant now) {

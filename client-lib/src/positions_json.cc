@@ -20,7 +20,7 @@ std::string JsonQuoted(std::string_view text) {
   return quoted;
 }
 
-// An object with an id and a number, such as {"epoch":"9f3c","offset":1000}.
+// Reads an object with an id and a number, such as {"epoch":"9f3c","offset":1000}.
 bool ReadIdAndNumber(JsonReader& json, std::string_view id_name, uint64_t* id,
                      std::string_view number_name, uint64_t* number) {
   std::string digits;

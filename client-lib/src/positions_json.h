@@ -18,7 +18,7 @@
 namespace belfry::client {
 
 std::string PositionsToJson(const Positions& positions);
-// None: the text is not in this format.
+// Returns nullopt if the text is not in this format.
 std::optional<Positions> PositionsFromJson(std::string_view text);
 
 }  // namespace belfry::client

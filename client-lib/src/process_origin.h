@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Whether an object was made by this process, or came with a fork(): then the threads behind it are
-// missing, its locks may be held for ever, and its sockets are the parent's.
+// Tells whether an object was created by this process or inherited through fork(). An inherited
+// object has no threads, its locks may be held forever, and its sockets belong to the parent.
 //
-// Threads: Immutable; may be asked in a forked child, where nothing else is safe.
+// Threads: Immutable; may be used in a forked child, where nothing else is safe.
 #pragma once
 
 #include <pthread.h>

@@ -19,8 +19,8 @@
 namespace belfry::client {
 namespace {
 
-// The names that this shared library takes from other objects. None in a program that links the
-// library's code statically.
+// Returns the symbols that this shared library imports. Empty in a program that links the library's
+// code statically.
 std::vector<const char*> ImportedNames() {
   Dl_info info{};
   link_map* self = nullptr;
@@ -32,7 +32,7 @@ std::vector<const char*> ImportedNames() {
     entries[entry->d_tag] = entry->d_un.d_ptr;
   }
   const auto table = [&](ElfW(Sxword) tag) {
-    // On some processors the loader leaves these addresses relative.
+    // On some architectures the loader leaves these addresses relative.
     const ElfW(Addr) address = entries[tag] + (entries[tag] < self->l_addr ? self->l_addr : 0);
     return reinterpret_cast<const void*>(address);
   };
@@ -48,7 +48,7 @@ std::vector<const char*> ImportedNames() {
 
 bool IsInEveryProtobuf(std::string_view name) {
   const auto has = [name](const char* part) { return name.find(part) != std::string_view::npos; };
-  // A program that links the same version statically may lack those for enums and strings.
+  // A program that links the same version statically may lack the functions for enums and strings.
   return has("6google8protobuf") && !has("Enum") && !has("ArenaStringPtr");
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The loader gives the shared library each protobuf function from the first object that has one of
-// that name. Beside another version of protobuf, that is a mix of two versions, which crashes.
+// The loader resolves each protobuf function of the shared library to the first object that defines
+// it. If the process has another version of protobuf, the two versions get mixed, which crashes.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -10,7 +10,8 @@
 
 namespace belfry::client {
 
-// An error with the remedy, if the library's protobuf functions come from more than one object.
+// Returns an error that describes the fix, if the library's protobuf functions come from more than
+// one object.
 Error CheckProtobuf();
 
 }  // namespace belfry::client

@@ -52,12 +52,13 @@ std::string Requests::NewId() {
   if (random_.empty()) random_ = RandomBytes(20 * kIdBytes);
   std::string id = random_.substr(random_.size() - kIdBytes);
   random_.resize(random_.size() - kIdBytes);
-  // Six bits of each byte, as printable characters.
+  // Map six bits of each byte to a printable character.
   for (char& byte : id) byte = static_cast<char>('0' + (byte & 63));
   return id;
 }
 
-// A request says how much time it has left, so it must not wait in the queue of publishes.
+// Sends only during a session: a request carries its remaining time, so it must not wait in the
+// publish queue.
 void Requests::OnOpen() {
   if (std::exchange(awaits_session_, true)) return;
   core_.AfterWelcome(Queued([this] {
@@ -96,7 +97,7 @@ void Requests::Send(const std::string& id) {
 
 void Requests::OnPublished(const std::string& id, const PublishOutcome& outcome) {
   const auto found = open_.find(id);
-  // If the outcome is unknown, replies may still come.
+  // If the publish result is unknown, replies may still arrive.
   if (found == open_.end() || outcome.kind == PublishOutcome::Kind::kUnknown) return;
   if (!outcome.ok()) return Finish(id, outcome.error);
   found->second.subscribers = outcome.subscribers;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A client's open requests.
+// A client's pending requests.
 //
 //     Ask ─ publish, with the mailbox and an id ─▶ subscribers ─ replies, the id as key ─▶ mailbox
 //               └─ the outcome says how many subscribers there are
@@ -28,16 +28,16 @@ namespace belfry::client {
 
 class Requests final : public LibraryPart {
  public:
-  // On any thread; must not block.
+  // Runs on any thread, and must not block.
   using Done = std::function<void(Replies)>;
 
   explicit Requests(ClientCore& core) : LibraryPart(core, ClientTopic::Kind::kMailbox) {}
   void Ask(std::string_view topic, std::string_view payload, const RequestOptions& options,
            Done done);
-  // The same; the function ends the request with kCancelled.
+  // Like Ask, but returns a function that ends the request with kCancelled.
   CancelFunction AskCancellably(std::string_view topic, std::string_view payload,
                                 const RequestOptions& options, Done done);
-  // Calls `done` once no request is open.
+  // Calls `done` once no request is pending.
   void WhenIdle(std::function<void()> done);
 
  private:
@@ -48,13 +48,13 @@ class Requests final : public LibraryPart {
     Done done;
     Instant ends{};
     Alarms::Id deadline{};
-    // None: the outcome of the publish has not come yet.
+    // Empty until the publish result arrives.
     std::optional<uint32_t> subscribers{};
     Replies replies{};
     size_t failed = 0;
   };
 
-  // The queue sets `chosen_id`, unless that is null.
+  // Stores the request's id in `chosen_id`, unless that is null. The write happens in the queue.
   void Begin(Request asked, std::shared_ptr<std::string> chosen_id);
   void OnOpen() override;
   void OnOwnMessage(const Message& reply) override;
@@ -65,13 +65,13 @@ class Requests final : public LibraryPart {
   void FinishIfAnswered(const std::string& id);
   void Finish(const std::string& id, Error error);
 
-  // By id.
+  // The pending requests, by id.
   std::unordered_map<std::string, Request> open_;
-  // Ids that wait for the mailbox or for a session, in their order.
+  // The ids of the requests that wait for the mailbox or for a session, in order.
   std::deque<std::string> unsent_;
   bool awaits_session_ = false;
   std::vector<std::function<void()>> when_idle_;
-  // Random bytes for the next ids: a client that has seen one request cannot answer others.
+  // Random bytes for the next ids, so that a client that has seen one request cannot answer others.
   std::string random_;
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Runs tasks one after the other, without a thread of its own: the caller of Run works the queue
-// off, unless another thread does so already. So tasks share state without a lock, and a task may
-// call code that calls Run again.
+// Runs tasks one at a time, without a thread of its own: the caller of Run drains the queue, unless
+// another thread is already doing so. So tasks share state without a lock, and a task may call code
+// that calls Run again.
 //
 // Threads: Thread-safe. Tasks must not block or throw.
 #pragma once
@@ -21,7 +21,8 @@ class SerialQueue {
   void Run(std::function<void()> task) {
     if (Push(std::move(task))) WorkOff();
   }
-  // Run in two steps. True: the caller has to see to it that WorkOff is called, on any thread.
+  // The first half of Run. If it returns true, the caller must arrange a call of WorkOff, on any
+  // thread.
   [[nodiscard]] bool Push(std::function<void()> task) {
     MutexLock lock(mutex_);
     tasks_.push_back(std::move(task));

@@ -15,16 +15,17 @@
 
 namespace belfry::client {
 
-// What the headers of a request say.
+// Reads the headers of a request.
 class RequestEnvelope {
  public:
   explicit RequestEnvelope(const Message& request) : request_(request) {}
 
   std::string_view mailbox() const { return request_.Header(kReplyToHeader).value_or(""); }
   std::string_view id() const { return request_.Header(kRequestIdHeader).value_or(""); }
-  // With another address a requester could publish to any topic with the rights of this client.
+  // Only a mailbox is a valid reply address. Otherwise a requester could publish to any topic with
+  // this client's permissions.
   bool is_request() const { return ClientTopic::Is(ClientTopic::Kind::kMailbox, mailbox()); }
-  // It is a request, and its requester still waits.
+  // Returns true if the message is a request whose requester is still waiting.
   bool is_open() const {
     int64_t millis = 0;
     const std::string_view timeout = request_.Header(kTimeoutHeader).value_or("");
@@ -71,7 +72,7 @@ void Serving::Decline(std::string_view subscriber, const Message& request) {
   const RequestEnvelope envelope(request);
   if (!envelope.is_open() || !IsFirstReply(subscriber, request)) return;
   declined_ = true;
-  // In place, because this may be the network's thread, which must not wait for room.
+  // Publish in place, because this may be the network thread, which must not wait for buffer space.
   core_.PublishInPlace(envelope.mailbox(), "",
                        envelope.ReplyOptions("the server closed before it started the request"),
                        [](const AddOutcome&) {});
@@ -93,7 +94,7 @@ void Serving::Reply(const Message& request, std::string_view payload,
 bool Serving::IsFirstReply(std::string_view subscriber, const Message& request) {
   constexpr size_t kRememberedMax = 10'000;
   const RequestEnvelope envelope(request);
-  // With the time, because other clients may use an id again.
+  // The hash includes the time, because other clients may reuse an id.
   const size_t hash =
       absl::Hash<std::tuple<std::string_view, std::string_view, std::string_view, int64_t>>()(
           {subscriber, envelope.mailbox(), envelope.id(),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Calls the handlers of requests, and publishes their replies. A request that has waited for its
-// whole timeout is not started. One that a closing server will not start fails at once.
+// Calls request handlers, and publishes their replies. A request whose timeout has passed is not
+// started. A request that a closing server will not start fails at once.
 //
 // Threads: Thread-safe. Ownership: by the ClientCore.
 #pragma once
@@ -26,7 +26,7 @@ namespace belfry::client {
 class ClientCore;
 class LocalSubscription;
 
-// What to do with a request. Both ignore other messages.
+// The handlers that answer or decline a request. Both ignore messages that are not requests.
 struct Server {
   MessageHandler answer;
   MessageHandler decline;
@@ -39,12 +39,12 @@ class Serving {
   // A client counts as one subscriber for each filter or group, so of its servers with the same
   // `subscriber` only the first to finish replies.
   Server MakeServer(const std::string& subscriber, RequestHandler handler);
-  // `error`: the request has failed. Other messages get no reply.
+  // Replies to a request, with a failure if `error` is set. Ignores messages that are not requests.
   void Reply(const Message& request, std::string_view payload,
              const std::optional<std::string>& error = {});
 
   void Add(const std::shared_ptr<LocalSubscription>& server);
-  // Ends the subscriptions of all servers, and waits for their handlers. False: `until` came first.
+  // Ends the subscriptions of all servers, and waits for their handlers. Returns false on timeout.
   bool Stop(Instant until);
   // Whether a request has been declined since the last call.
   bool TakeDeclined() { return declined_.exchange(false); }

@@ -19,10 +19,11 @@ namespace belfry::client {
 namespace {
 
 constexpr std::string_view kSessionMethod = "/belfry.v1.Broker/Session";
-// Smaller frames are copied into what the connection writes.
-constexpr size_t kReferredBytes = 4096;
-// Beside a longer wait, a switch of threads does not count. Also how long it may take a reader to
-// notice that the loop has ended the connection or the publish.
+// Frames of at least this size are written by reference. Smaller frames are copied.
+constexpr size_t kZeroCopyBytesMin = 4096;
+// How long a waiting thread reads the socket itself; for a longer wait, a thread switch is
+// negligible. This is also how long a reader may take to notice that the loop has ended the
+// connection or the publish.
 constexpr std::chrono::milliseconds kReadHereTime{5};
 
 // Keeps a frame's bytes while the connection writes them.
@@ -104,13 +105,15 @@ class SessionCall final : public Transport,
   }
 
  private:
-  // Of the call; the connection owns it.
+  // The call's handler, which the connection owns.
   class Handler final : public rpc::CallHandler {
    public:
     explicit Handler(SessionCall& session) : session_(session) {}
-    void OnMessage(std::string_view message) override { session_.Hear(FrameBytes::Copy(message)); }
+    void OnMessage(std::string_view message) override {
+      session_.DeliverFrame(FrameBytes::Copy(message));
+    }
     void OnMessageBuffer(std::string buffer, size_t begin) override {
-      session_.Hear(FrameBytes::Keep(std::move(buffer), begin));
+      session_.DeliverFrame(FrameBytes::Keep(std::move(buffer), begin));
     }
     void OnWritable() override { session_.OnWritten(); }
     void OnClosed(const Status& how) override { session_.OnCallClosed(how); }
@@ -139,11 +142,11 @@ class SessionCall final : public Transport,
     WriteNow();
   }
 
-  // The connection's end, if there was no call on it.
+  // Handles the end of a connection that had no call.
   void OnClosed(const Status& how) override { OnCallClosed(how); }
 
   void OnCallClosed(const Status& how) {
-    // An orderly end is still the end of a session that was meant to stay.
+    // A session is meant to stay open, so even an orderly end is a lost connection.
     if (how.ok()) return End(MakeError(ErrorCode::kConnectionLost, "the broker ended the session"));
     Error reason = FromStatus(how);
     if (!heard_ && reason.code == Error::kConnectionLost) {
@@ -152,7 +155,7 @@ class SessionCall final : public Transport,
     End(std::move(reason));
   }
 
-  // The last event; afterwards nothing of this object is touched.
+  // Delivers the last event. Do not touch this object afterwards.
   void End(Error reason) {
     call_ = nullptr;
     if (reactor().lent()) {
@@ -172,12 +175,12 @@ class SessionCall final : public Transport,
     if (connection_) connection_->ReturnInput(readable);
   }
 
-  void Hear(FrameBytes frame) {
+  void DeliverFrame(FrameBytes frame) {
     heard_ = true;
     events_->OnFrame(std::move(frame));
   }
 
-  // What another thread has left to be written, or this one.
+  // Writes the frame that Write or WriteHere has queued.
   void WriteNow() override {
     if (call_ == nullptr) return;
     const auto self = shared_from_this();  // the connection may end
@@ -189,13 +192,13 @@ class SessionCall final : public Transport,
     if (!frame) return;
     const std::string_view bytes = frame->bytes();
     rpc::ByteChain& chain = call_->StartMessage(bytes.size());
-    if (bytes.size() < kReferredBytes) {
+    if (bytes.size() < kZeroCopyBytesMin) {
       chain.Append(bytes);
     } else {
       chain.AppendReference(Ref<HeldBuffer>::Adopt(new HeldBuffer(std::move(frame->buffer))),
                             bytes);
     }
-    // At once: a message does not wait until the loop has served the other clients.
+    // Flush at once, so that a message does not wait until the loop has served the other clients.
     writing_ = true;
     connection_->Flush();
     OnWritten();
@@ -219,12 +222,13 @@ class SessionCall final : public Transport,
   rpc::ClientOptions options_;
   const rpc::CallOptions call_options_;
 
-  // Of the loop's thread, from Start on.
+  // After Start, the fields from here to `mutex_` are confined to the loop's thread.
   std::shared_ptr<TransportEvents> events_;
   std::shared_ptr<SessionCall> self_;  // from Dial to End
   std::optional<rpc::ClientConnection> connection_;
   rpc::Call* call_ = nullptr;
-  // The descriptor on which another thread waits for input. Only that thread has it changed.
+  // The descriptor on which another thread waits for input, or -1. Changes only at that thread's
+  // request.
   int input_ = -1;
   bool cancelled_ = false;
   bool heard_ = false;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The real transport: the call /belfry.v1.Broker/Session on a connection of its own, on the
-// client's event loop.
+// The network implementation of Transport: the call /belfry.v1.Broker/Session on a dedicated
+// connection, on the client's event loop.
 //
 // Threads: as transport.h says; events come on the loop's thread.
 #pragma once

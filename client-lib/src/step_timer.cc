@@ -17,7 +17,7 @@ StepTimer::StepTimer(std::shared_ptr<NetworkLoop> loop, Step step)
 
 void StepTimer::Wake() {
   if (woken_.exchange(true)) return;
-  // The step may be the last one, and be over before this call is.
+  // Keep the loop alive: the step may be the last one, and may finish before this call returns.
   const std::shared_ptr<NetworkLoop> loop = loop_;
   loop->reactor().Post([self = shared_from_this()] { self->Run(); });
 }
@@ -30,7 +30,7 @@ void StepTimer::Join() {
 
 void StepTimer::Run() {
   if (!step_) return;
-  // What wakes it from now on may be missed by this step.
+  // Clear the flag first, because this step may miss the cause of any later Wake.
   woken_ = false;
   const std::optional<Instant> next = step_();
   if (next) {
@@ -39,7 +39,7 @@ void StepTimer::Run() {
     return timer_->StartOnce(std::max(*next - loop_->reactor().clock().Now(), Duration(0)));
   }
   timer_.reset();
-  // With the step may go what holds this.
+  // Destroying the step may release the last other reference to this timer.
   const std::shared_ptr<StepTimer> self = shared_from_this();
   const Step step = std::exchange(step_, nullptr);
   MutexLock lock(mutex_);

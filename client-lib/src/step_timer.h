@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a client does at a time: reconnects, heartbeats, deadlines. On an event loop, it runs a step
-// when that is due or when it is woken; the step says when it is due again.
+// Drives a client's timed work: reconnects, heartbeats and deadlines. Runs a step function on an
+// event loop when the step is due or after Wake. The step returns when it is next due.
 //
-// Lifecycle: Start; ends when the step names no instant, which Join waits for. Until then it lives,
-// and so does what the step holds.
-// Threads: Wake is Thread-safe; steps run on the loop's thread. Join returns at once on that one.
+// Lifecycle: Start; the timer ends when the step returns nullopt, which Join waits for. Until then
+// the timer stays alive, and so does everything that the step captures.
+// Threads: Wake is Thread-safe; steps run on the loop's thread, where Join returns at once.
 #pragma once
 
 #include <atomic>
@@ -23,11 +23,12 @@ namespace belfry::client {
 
 class StepTimer : public std::enable_shared_from_this<StepTimer> {
  public:
-  // Does what is due; returns when to come back (max(): only when woken), or nothing to end.
+  // Does the work that is due. Returns the time of the next step, Instant::max() to wait for Wake,
+  // or nullopt to end the timer.
   using Step = std::function<std::optional<Instant>()>;
 
   static std::shared_ptr<StepTimer> Start(std::shared_ptr<NetworkLoop> loop, Step step);
-  // The step is run again soon.
+  // Schedules the step to run again soon.
   void Wake();
   void Join();
   bool InThread() const { return loop_->InThread(); }
@@ -39,7 +40,7 @@ class StepTimer : public std::enable_shared_from_this<StepTimer> {
   const std::shared_ptr<NetworkLoop> loop_;
   std::atomic<bool> woken_{false};
 
-  // Of the loop's thread. None: it has ended.
+  // Confined to the loop's thread. Null after the timer has ended.
   Step step_;
   std::optional<reactor::Timer> timer_;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which executors are those of MakeThreadPool and MakeInlineExecutor.
+// Identifies the executors that MakeThreadPool and MakeInlineExecutor create.
 //
 // Threads: Thread-safe.
 #pragma once
@@ -13,23 +13,24 @@
 
 namespace belfry::client {
 
-// Its tasks run on threads of its own, never where they are posted.
+// An executor that runs tasks on its own threads, never inside Post.
 class ThreadPool : public Executor {
  public:
   virtual size_t threads_max() const = 0;
-  // Its threads have stayed in the parent of this process.
+  // Returns true if the pool's threads were left behind in the parent process.
   virtual bool LostThreadsInFork() const = 0;
-  // A task waits because the system had no thread to spare. Only Post and StartMissingThread try
-  // again.
+  // Returns true if a task is waiting because no thread could be started. Only Post and
+  // StartMissingThread try again.
   virtual bool is_short_of_threads() const = 0;
   virtual void StartMissingThread() = 0;
-  // Whether it has a thread to spare, or has begun a task since it last set *begun.
+  // Returns true if the pool has a spare thread, or has started a task since it last set *begun.
   virtual bool HasAdvanced(uint64_t* begun) const = 0;
 };
 
-// Neither needs type information, which an application's executor may lack.
+// AsThreadPool and IsInline work without RTTI, which an application's executor may lack.
 ThreadPool* AsThreadPool(const std::shared_ptr<Executor>& executor);
-// It runs a task before Post returns, unless the thread is inside such a task already.
+// Returns true for an inline executor, which runs a task before Post returns, unless the thread is
+// already inside such a task.
 bool IsInline(const std::shared_ptr<Executor>& executor);
 bool InsideInlineTask();
 

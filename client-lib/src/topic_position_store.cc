@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::chrono::seconds kBrokerPatience{5};
 
-// Without the application's client id, executor and callbacks: the two clients would take over each
-// other's session, and a handler that subscribes would wait for its own thread.
+// Omits the application's client id, executor and callbacks. Otherwise the two clients would take
+// over each other's session, and a handler that subscribes would wait for its own thread.
 ClientOptions OptionsForStore(const ClientOptions& given) {
   ClientOptions options;
   options.endpoints = given.endpoints;
@@ -64,7 +64,8 @@ Error TopicPositionStore::Load(const std::string& name, std::optional<Positions>
 
 Error TopicPositionStore::Save(const std::string& name, const Positions& positions) {
   if (client_ == nullptr) return StoreError(topic_, name, bad_options_);
-  // A client that ends without a broker waits only once, not for each of its names.
+  // A client that closes while the broker is unreachable waits only once, not once per
+  // subscription.
   if (last_save_failed_ && client_->state() != State::kConnected) {
     return StoreError(topic_, name, client::MakeError(ErrorCode::kConnectionLost));
   }

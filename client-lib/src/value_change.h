@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A change of a value as the message that asks for it: the broker reads the headers belfry-if,
-// belfry-add and belfry-ttl.
+// Expresses a change of a key's value as a publish, with the headers belfry-if, belfry-add and
+// belfry-ttl that the broker reads.
 //
 // Threads: Thread-safe, pure functions.
 #pragma once
@@ -22,7 +22,7 @@ namespace belfry::client {
 inline PublishOptions ChangeOf(std::string_view key, const PutOptions& put,
                                std::optional<int64_t> add = {}) {
   PublishOptions options;
-  // So that it is sent again after a break, and counts once.
+  // With kStored, the change is resent after a reconnect, and applied only once.
   options.ack = AckLevel::kStored;
   options.key = key;
   options.timeout = put.timeout;
@@ -30,7 +30,7 @@ inline PublishOptions ChangeOf(std::string_view key, const PutOptions& put,
   options.idempotency_key = put.idempotency_key;
   if (put.if_absent) options.headers.emplace_back("belfry-if", "absent");
   if (put.if_value) options.headers.emplace_back("belfry-if", MessageId(*put.if_value));
-  // Without it a topic that keeps no values would take the message.
+  // Without a belfry-if header, a topic that is not a key-value store would accept the message.
   if (!put.if_absent && !put.if_value) options.headers.emplace_back("belfry-if", "any");
   if (add) options.headers.emplace_back("belfry-add", std::to_string(*add));
   if (put.ttl.count() != 0) {
@@ -39,12 +39,12 @@ inline PublishOptions ChangeOf(std::string_view key, const PutOptions& put,
   return options;
 }
 
-// The fetch that reads the value of one key.
+// Returns the options of a fetch that reads the value of one key.
 inline FetchOptions ValueOf(std::string_view key, std::chrono::milliseconds patience) {
   return {.start = Start::State(), .patience = patience, .keys = {std::string(key)}};
 }
 
-// Every outcome that a PublishQueue tells is an AddOutcome.
+// The downcast is safe, because every result that a PublishQueue reports is an AddOutcome.
 inline PublishCallback CallbackOf(AddCallback done) {
   if (!done) return nullptr;
   return [done = std::move(done)](const PublishOutcome& outcome) {

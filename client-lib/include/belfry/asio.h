@@ -5,12 +5,13 @@
 //     const belfry::AsioClient broker(*client, io.get_executor());
 //     belfry::PublishResult sent = co_await broker.AsyncPublish("news", "hi", asio::use_awaitable);
 //
-// Each operation completes with one result, which holds its Error, so none throws. It copies its
-// arguments. A cancelled operation completes at once with kCancelled; a publish is then UNKNOWN.
+// Each operation completes with one result, which holds its Error, so no operation throws.
+// Operations copy their arguments. A cancelled operation completes at once with kCancelled; a
+// publish is then UNKNOWN.
 //
-// This header uses standalone Asio, 1.22 or later. It uses Boost's if only that is installed, if
-// only that has been included before, or if BELFRY_BOOST_ASIO is defined. Cancellation needs Boost
-// 1.77.
+// This header uses standalone Asio, 1.22 or later. It uses Boost.Asio instead if only Boost.Asio is
+// installed or has been included before, or if BELFRY_BOOST_ASIO is defined. Cancellation needs
+// Boost 1.77.
 //
 // Threads: Thread-safe. The execution context must outlive the client.
 #pragma once
@@ -29,8 +30,8 @@
 
 namespace belfry {
 
-// A Client as an I/O object of Asio. It is cheap to copy. With GCC 12, pass options as variables:
-// that compiler destroys braces such as `{.key = "k"}` twice in a co_await expression.
+// A Client as an Asio I/O object, which is cheap to copy. With GCC 12, pass options as variables:
+// that compiler destroys a temporary such as `{.key = "k"}` twice in a co_await expression.
 class BELFRY_ASIO_KIND AsioClient {
  public:
   // Asio's any_io_executor.
@@ -43,13 +44,13 @@ class BELFRY_ASIO_KIND AsioClient {
   // The executor that was given to the constructor.
   executor_type get_executor() const { return executor_; }
 
-  // Publishes a message, and completes with a PublishResult. It fails with kInFlightFull instead of
-  // waiting for room.
+  // Publishes a message, and completes with a PublishResult. Fails with kInFlightFull instead of
+  // waiting for buffer space.
   template <class Token>
   auto AsyncPublish(std::string_view topic, std::string_view payload, Token&& token) const {
     return AsyncPublish(topic, payload, PublishOptions(), std::forward<Token>(token));
   }
-  // The same with options.
+  // Publishes a message with options.
   template <class Token>
   auto AsyncPublish(std::string_view topic, std::string_view payload, PublishOptions options,
                     Token&& token) const {
@@ -65,7 +66,7 @@ class BELFRY_ASIO_KIND AsioClient {
   auto AsyncRequest(std::string_view topic, std::string_view payload, Token&& token) const {
     return AsyncRequest(topic, payload, RequestOptions(), std::forward<Token>(token));
   }
-  // The same with options.
+  // Sends a request with options.
   template <class Token>
   auto AsyncRequest(std::string_view topic, std::string_view payload, RequestOptions options,
                     Token&& token) const {
@@ -82,7 +83,7 @@ class BELFRY_ASIO_KIND AsioClient {
                 Token&& token) const {
     return AsyncPut(topic, key, payload, PutOptions(), std::forward<Token>(token));
   }
-  // The same with options.
+  // Sets the value of a key with options.
   template <class Token>
   auto AsyncPut(std::string_view topic, std::string_view key, std::string_view payload,
                 PutOptions options, Token&& token) const {
@@ -99,7 +100,7 @@ class BELFRY_ASIO_KIND AsioClient {
   auto AsyncAdd(std::string_view topic, std::string_view key, int64_t number, Token&& token) const {
     return AsyncAdd(topic, key, number, PutOptions(), std::forward<Token>(token));
   }
-  // The same with options.
+  // Adds to a counter with options.
   template <class Token>
   auto AsyncAdd(std::string_view topic, std::string_view key, int64_t number, PutOptions options,
                 Token&& token) const {
@@ -115,7 +116,7 @@ class BELFRY_ASIO_KIND AsioClient {
   auto AsyncGet(std::string_view topic, std::string_view key, Token&& token) const {
     return AsyncGet(topic, key, std::chrono::seconds(10), std::forward<Token>(token));
   }
-  // The same with another timeout than 10 s.
+  // Reads the value of a key with the timeout `patience` instead of 10 s.
   template <class Token>
   auto AsyncGet(std::string_view topic, std::string_view key, std::chrono::milliseconds patience,
                 Token&& token) const {
@@ -130,7 +131,7 @@ class BELFRY_ASIO_KIND AsioClient {
   auto AsyncCount(std::string_view topic, Token&& token) const {
     return AsyncCount(topic, std::chrono::seconds(10), std::forward<Token>(token));
   }
-  // The same with another timeout than 10 s.
+  // Counts keys or members with the timeout `patience` instead of 10 s.
   template <class Token>
   auto AsyncCount(std::string_view topic, std::chrono::milliseconds patience, Token&& token) const {
     return Initiate<CountResult, detail::Cancellation::kWithoutEffects, Token>(
@@ -139,8 +140,8 @@ class BELFRY_ASIO_KIND AsioClient {
         });
   }
 
-  // Reads the history of a topic, and completes with a History. That holds all messages, so limit
-  // them by the options.
+  // Reads the history of a topic, and completes with a History. The result holds all messages in
+  // memory, so set limits in `options`.
   template <class Token>
   auto AsyncFetch(std::string_view topic, FetchOptions options, Token&& token) const {
     return Initiate<History, detail::Cancellation::kWithoutEffects, Token>(
@@ -148,13 +149,13 @@ class BELFRY_ASIO_KIND AsioClient {
                    const auto& done) { return calls.Fetch(own_topic, own_options, done); });
   }
 
-  // Runs Client::Drain while the executor goes on calling handlers and on_lost, and completes with
-  // the bool that it returns. It cannot be cancelled.
+  // Runs Client::Drain while the executor continues to call handlers and on_lost, and completes
+  // with the result of Drain. This operation cannot be cancelled.
   template <class Token>
   auto AsyncDrain(std::chrono::milliseconds timeout, Token&& token) const {
     return AsyncDrain(timeout, HandOver::kNo, std::forward<Token>(token));
   }
-  // The same with a choice of what happens to members.
+  // Drains the client; `hand_over` decides whether its members leave at once.
   template <class Token>
   auto AsyncDrain(std::chrono::milliseconds timeout, HandOver hand_over, Token&& token) const {
     return Initiate<bool, detail::Cancellation::kNever, Token>(

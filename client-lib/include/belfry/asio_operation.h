@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The inside of asio.h: chooses standalone Asio or Boost's, and takes a result from a thread of the
-// library to a completion handler.
+// Implementation details of asio.h: chooses standalone Asio or Boost.Asio, and passes a result from
+// a library thread to a completion handler.
 //
-// Threads: a result may come on any thread, beside a cancellation on the handler's executor.
+// Threads: a result may arrive on any thread, concurrently with a cancellation on the handler's
+// executor.
 #pragma once
 
 #include <atomic>

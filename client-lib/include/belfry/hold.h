@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Held values: keys that live as long as the client that has written them. They need a topic with
-// the setting `keys`.
+// Ephemeral keys, which live as long as the client that wrote them. They need a topic with the
+// setting `keys`.
 //
 //   belfry::Hold ann = client->Join("rooms.1", "ann", R"({"name": "Ann"})");
 //   belfry::Hold lease = client->Acquire("documents", "42", on_held, on_lost);
 //
-// Any number of clients can join with the same member, which leaves with the last of them. A lease
-// has one holder at a time. The library writes a value again if it was lost, for instance because
-// the client was cut off for longer than leave_after.
+// Any number of clients can join as the same member, which leaves when the last of them does. A
+// lease has one holder at a time. The library rewrites a key that was lost, for instance because
+// the client was disconnected for longer than leave_after.
 //
-// Destroying a Hold, or Release, ends it: afterwards its callbacks do not run any more, and none is
-// running, unless it is ended inside a callback of its client. It may outlive its Client.
-// Threads: Thread-safe, but for the end and for moves. Callbacks run on the client's executor.
+// Release and the destructor end a Hold. Afterwards no callback of the hold starts, and none is
+// still running, unless the hold was ended inside a callback of its client. A Hold may outlive its
+// Client.
+// Threads: Thread-safe, except for ending and moving. Callbacks run on the client's executor.
 #pragma once
 
 #include <chrono>
@@ -33,47 +34,49 @@ namespace client {
 class Claim;
 }  // namespace client
 
-// What Client::Join and Client::Acquire take.
+// Options for Client::Join and Client::Acquire.
 struct BELFRY_OPTIONS HoldOptions {
-  // The value is removed when the topic's leader has missed the client for so long. 1 s to 1 h.
+  // The key is removed when the topic's leader has had no contact with the client for this long (1
+  // s to 1 h).
   std::chrono::milliseconds leave_after = std::chrono::seconds(10);
-  // Answers requests with RequestOptions::key, while the key is held. Their topic() is a hidden
-  // one.
+  // Answers requests with RequestOptions::key while the key is held. The topic() of such a request
+  // is an internal topic.
   RequestHandler on_request{};
-  // The hold has ended, because the broker refuses it: kNoKeys, kTooManyKeys, kPermissionDenied.
-  // Null: ClientOptions::on_notice gets the error.
+  // Called when the hold ends because the broker refuses it: kNoKeys, kTooManyKeys or
+  // kPermissionDenied. If this is null, ClientOptions::on_notice gets the error.
   std::function<void(const Error&)> on_refused{};
   // For the library; leave it as it is.
   OptionsLayout<HoldOptions> layout{};
-  // Runs a lease's on_lost on a thread of the library, without waiting for the executor. It may
-  // then overlap with any other callback, except this lease's on_held.
+  // Runs a lease's on_lost on a library thread, without waiting for the executor. on_lost may then
+  // overlap with any other callback, except this lease's on_held.
   bool on_lost_at_once = false;
 };
 
-// The lease is this client's. Each new lease of a topic has a greater number. Write it with all
-// that the lease protects, and let the storage refuse lower numbers: a process that stood still may
-// go on working before it learns of a loss.
+// Called when this client acquires the lease. Each new lease of a topic has a greater fencing
+// token. Send the token with every write that the lease protects, and make the storage reject lower
+// tokens: a process that was paused may continue to work before it learns that it lost the lease.
 using LeaseHeldCallback = std::function<void(uint64_t fencing_token)>;
-// Stop working: another client may have the lease. It follows each on_held, and no other. The
-// library waits for the lease again, unless the error says that the client was closed, or that the
-// broker refuses the lease. In Client::Drain, the lease is released only after this callback has
-// returned.
+// Called when the lease is lost: stop working, because another client may hold it. Runs once after
+// each on_held, and never otherwise. The library then waits for the lease again, unless the error
+// says that the client was closed or that the broker refuses the lease. Client::Drain releases the
+// lease only after this callback has returned.
 using LeaseLostCallback = std::function<void(const Error& why)>;
 
-// What Client::Drain does with members.
+// Selects what Client::Drain does with members.
 enum class HandOver {
-  // They leave at once.
+  // Members leave at once.
   kNo,
-  // They stay for leave_after, so that they can join through another server without leaving first.
+  // Members stay for leave_after, so that they can join through another server without leaving
+  // first.
   kYes,
 };
 
 // A member or a lease, which ends with this object.
 class BELFRY_API Hold {
  public:
-  // An empty one, to be assigned to.
+  // Creates an empty hold, to be assigned to.
   Hold();
-  // Made by Client::Join and Client::Acquire.
+  // Used by Client::Join and Client::Acquire.
   explicit Hold(std::shared_ptr<client::Claim> claim);
   // Takes over the other hold.
   Hold(Hold&& other) noexcept;
@@ -82,22 +85,22 @@ class BELFRY_API Hold {
   // Calls Release.
   ~Hold();
 
-  // Waits until the member has joined, or the lease is this client's. False: it has ended (see
-  // error()), or the time is over.
+  // Waits until the member has joined or this client holds the lease. Returns false on timeout, or
+  // if the hold has ended (see error()).
   bool WaitUntilHeld(std::chrono::milliseconds timeout) const;
-  // Whether the member is present, or the lease is this client's. It turns false at once when a
-  // lease is lost, even if on_lost still waits for the executor.
+  // Returns true if the member is present or this client holds the lease. Becomes false as soon as
+  // a lease is lost, even if on_lost is still waiting for the executor.
   bool held() const;
-  // Empty unless this is a lease that is held now.
+  // Returns the lease's fencing token. Empty unless this is a lease that is currently held.
   std::optional<uint64_t> fencing_token() const { return lease_number(); }
   // An older spelling of fencing_token.
   std::optional<uint64_t> lease_number() const;
-  // Why the hold has ended, unless Release has ended it.
+  // Returns the error that ended the hold. Release sets no error.
   Error error() const;
 
-  // Replaces the data of the value: at most 16 KiB.
+  // Replaces the data of the member or lease (at most 16 KiB).
   void Update(std::string_view data);
-  // Leaves, or gives the lease up. Again, or on an empty one: nothing.
+  // Leaves the topic, or releases the lease. Does nothing if the hold is empty or already released.
   void Release();
 
  private:

@@ -4,10 +4,10 @@
 //
 //   auto client = Client::Create(options, PasswordLogin("chat", password), &error);
 //
-// A client certificate (ClientOptions::tls) needs none of this. Without TLS, passwords and tokens
-// can be read on their way.
+// A client certificate (ClientOptions::tls) needs no Login. Without TLS, passwords and tokens can
+// be read in transit.
 //
-// Threads: a Login is called by one thread at a time: see there.
+// Threads: a Login is called by one thread at a time; see Login.
 #pragma once
 
 #include <functional>
@@ -26,23 +26,25 @@ struct Credentials {
   std::string password = {};
   // A token, instead of user and password.
   std::string token = {};
-  // There are none now: why. ClientOptions::on_state gets it, and the Login is called again later.
+  // Set this if no credentials are available. ClientOptions::on_state gets the error, and the Login
+  // is called again later.
   Error error = {};
 };
 
-// Gives the credentials that are good now. It is called for each connection that the client makes:
-// that of its session, and one for each Fetch. Before a token ends it is called once more, and the
-// session goes on with the fresh one, without a break.
+// Returns the current credentials. The client calls it for each connection: for its session, and
+// for each Fetch. The client also calls it before a token expires, and the session continues with
+// the new token without interruption.
 //
-// It runs on a thread that the client has for this alone, so it may block, for instance to ask a
-// login server; connect_timeout begins when it has returned. It must not wait for the client, whose
-// destructor waits for it. What it throws is an error like any other.
+// A Login runs on a dedicated thread, so it may block, for instance to ask an identity provider;
+// connect_timeout starts when it returns. It must not wait for the client, whose destructor waits
+// for it. An exception is treated like a returned error.
 using Login = std::function<Credentials()>;
 
-// A login that always gives this user and password.
+// Returns a Login that always supplies this user and password.
 BELFRY_API Login PasswordLogin(std::string user, std::string password);
 
-// The token in the first line of a file, which is read each time: replace it before the token ends.
+// Returns a Login that reads the token from the first line of a file on every call. Replace the
+// file before the token expires.
 BELFRY_API Login TokenFileLogin(std::string path);
 
 }  // namespace belfry

@@ -6,12 +6,12 @@
 //   rooms.WaitUntilComplete(std::chrono::seconds(5));
 //   std::optional<belfry::Message> topic = rooms.Get("rooms.1", "topic");
 //
-// It follows all changes, also across broken connections, failed nodes and logs that are replaced.
-// While the broker cannot be reached it has the last values that were known.
+// A mirror follows all changes, even across broken connections, node failures and replaced logs.
+// While the broker is unreachable, the mirror keeps the last known values.
 //
-// The object's life is the mirror's, as with a Subscription. It may outlive its Client, and keeps
-// the values then.
-// Threads: Thread-safe, but for the end and for moves.
+// Destroying the object ends the mirror, as with a Subscription. A Mirror may outlive its Client,
+// and then keeps its values.
+// Threads: Thread-safe, except for ending and moving.
 #pragma once
 
 #include <chrono>
@@ -34,29 +34,29 @@ namespace client {
 class MirrorTable;
 }  // namespace client
 
-// Runs for each change, one at a time and in order, on the client's executor; the mirror has the
-// change then. `removed`: the key has no value any more. The message is then the one that removed
-// it, or, if that was missed, the last value.
+// Runs for each change, one at a time and in order, on the client's executor, after the mirror has
+// applied the change. If `removed` is true, the key no longer has a value, and `message` is the
+// removal or, if the mirror missed the removal, the last value.
 using ChangeHandler = std::function<void(const Message& message, bool removed)>;
 
-// What Client::Mirror and Client::Presence take. The callbacks run on the client's executor, in
+// Options for Client::Mirror and Client::Presence. The callbacks run on the client's executor, in
 // order with the handler.
 struct BELFRY_OPTIONS MirrorOptions {
   // For the library; leave it as it is.
   OptionsLayout<MirrorOptions> layout{};
-  // The mirror has all values that were there when it began. Called once.
+  // Called once, when the mirror has all values that existed when it started.
   std::function<void()> on_complete{};
-  // The mirror has ended and follows no more changes, because the broker refuses it: kNoKeys,
-  // kPermissionDenied. Null: ClientOptions::on_notice gets the error.
+  // Called when the mirror ends because the broker refuses it: kNoKeys or kPermissionDenied. The
+  // mirror then follows no more changes. If this is null, ClientOptions::on_notice gets the error.
   std::function<void(const Error&)> on_refused{};
 };
 
 // A local copy of key-value entries, which ends with this object.
 class BELFRY_API Mirror {
  public:
-  // An empty one, to be assigned to.
+  // Creates an empty mirror, to be assigned to.
   Mirror();
-  // Made by Client::Mirror.
+  // Used by Client::Mirror.
   Mirror(std::shared_ptr<client::MirrorTable> table, Subscription subscription);
   // Takes over the other mirror.
   Mirror(Mirror&& other) noexcept;
@@ -65,10 +65,10 @@ class BELFRY_API Mirror {
   // Ends the mirror.
   ~Mirror();
 
-  // Waits until all values that were there have come. False: the time is over, or the mirror has
-  // ended, because it was refused (see error()) or the client was closed.
+  // Waits until the initial values have arrived. Returns false on timeout, or if the mirror has
+  // ended because it was refused (see error()) or the client was closed.
   bool WaitUntilComplete(std::chrono::milliseconds timeout);
-  // Why it was refused: kNoKeys if the topic keeps no values.
+  // Returns the reason for a refusal, such as kNoKeys if the topic is not a key-value store.
   Error error() const;
 
   // The value of a key, if it has one.
@@ -77,7 +77,7 @@ class BELFRY_API Mirror {
   std::vector<Message> Values(std::string_view topic) const;
   // The values of all topics, in no particular order.
   std::vector<Message> Values() const;
-  // How many values it has, in all topics.
+  // The number of values in all topics.
   size_t size() const;
 
  private:

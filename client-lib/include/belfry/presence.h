@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What Client::Presence reports of the members of a topic (hold.h).
+// The events that Client::Presence reports about the members of a topic (hold.h).
 //
 // Threads: Immutable values.
 #pragma once
@@ -11,15 +11,15 @@
 
 namespace belfry {
 
-// What has happened to a member.
+// A change to a member.
 enum class MemberEvent {
-  // The first client has joined with it; or it was there when the watch began.
+  // The first client has joined as this member, or the member was present when the watch began.
   kJoined,
-  // Its data has changed.
+  // The member's data has changed.
   kUpdated,
-  // The last client has left, or somebody has removed the key.
+  // The member's last client has left, or the key was removed.
   kLeft,
-  // Its last client had no connection for leave_after.
+  // The member's last client was disconnected for leave_after.
   kGone,
 };
 
@@ -38,7 +38,8 @@ constexpr const char* ToString(MemberEvent event) {
   return "unknown";
 }
 
-// The key of the message is the member. After kJoined and kUpdated its payload is the data.
+// Receives member events. The message's key is the member. For kJoined and kUpdated, the payload is
+// the member's data.
 using PresenceHandler = std::function<void(MemberEvent event, const Message& message)>;
 
 }  // namespace belfry

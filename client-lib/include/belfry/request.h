@@ -26,11 +26,12 @@
 
 namespace belfry {
 
-// What Client::Request takes.
+// Options for Client::Request.
 struct BELFRY_OPTIONS RequestOptions {
   // How long to wait for replies.
   std::chrono::milliseconds timeout = std::chrono::seconds(5);
-  // The request ends with so many replies, or when all its subscribers have replied. 0: with all.
+  // The request completes after this many replies, or when all subscribers have replied. 0 waits
+  // for all subscribers.
   size_t replies = 1;
   // Asks the holders of this key (HoldOptions::on_request) instead of the topic's subscribers.
   std::optional<std::string> key{};
@@ -42,10 +43,11 @@ struct BELFRY_OPTIONS RequestOptions {
 
 // The result of a request.
 struct Replies {
-  // kNobodyThere, at once: nobody subscribes. kTimeout: replies are missing. kRequestFailed: a
-  // handler threw; the text is that of its exception. Other errors are those of a publish.
+  // The error is kNobodyThere (at once) if there are no subscribers, kTimeout if replies are
+  // missing, or kRequestFailed with the exception's text if a handler threw. Errors of a publish
+  // also occur.
   Error error{};
-  // The successful replies, also after an error, in the order of their arrival.
+  // The successful replies in order of arrival, even if there is an error.
   std::vector<Message> messages{};
 
   // True if there is no error.
@@ -54,7 +56,7 @@ struct Replies {
 
 // Gets the result of a request.
 using RepliesCallback = std::function<void(const Replies&)>;
-// Returns the payload of the reply. The text of an exception goes to the client that asked.
+// Returns the payload of the reply. If the handler throws, the requester gets the exception's text.
 using RequestHandler = std::function<std::string(const Message& request)>;
 
 }  // namespace belfry

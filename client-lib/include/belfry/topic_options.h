@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What Client::EnsureTopics declares. Fields that are not given stay as they are.
+// The topic settings that Client::EnsureTopics declares. Unset fields keep their current values.
 //
 // Threads: a value.
 #pragma once
@@ -17,32 +17,32 @@ namespace belfry {
 struct BELFRY_OPTIONS TopicOptions {
   // Where messages are stored.
   enum class Replay : uint8_t {
-    // In memory: they are lost when the node restarts.
+    // In memory. Messages are lost when the node restarts.
     kMemory,
     // On disk.
     kDisk,
   };
   // When a message on disk counts as stored.
   enum class Durability : uint8_t {
-    // After it has been synced to the disk.
+    // After the message has been synced to disk.
     kSync,
-    // Before that, so a power cut may lose the latest messages.
+    // Before the sync, so a power failure may lose the latest messages.
     kAsync,
   };
 
-  // Makes it a replay topic.
+  // Makes the topic a replay topic.
   std::optional<Replay> replay{};
   // The durability of a topic on disk.
   std::optional<Durability> durability{};
-  // The maximum age of stored messages; 0: no limit.
+  // The maximum age of stored messages; 0 means no limit.
   std::optional<std::chrono::milliseconds> retain_age{};
-  // The maximum size of stored messages; 0: no limit.
+  // The maximum size of stored messages; 0 means no limit.
   std::optional<uint64_t> retain_bytes{};
-  // The maximum number of stored messages; 0: no limit.
+  // The maximum number of stored messages; 0 means no limit.
   std::optional<uint64_t> retain_messages{};
   // The replication factor: 1, 3 or 5.
   std::optional<uint32_t> replicas{};
-  // So many keys may have a value.
+  // The maximum number of keys per topic.
   std::optional<uint32_t> keys{};
   // For the library; leave it as it is.
   OptionsLayout<TopicOptions> layout{};

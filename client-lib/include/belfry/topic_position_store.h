@@ -4,10 +4,10 @@
 // the setting `keys`. The name of a subscription is the key, and its positions are the value. The
 // library for Node.js stores the same format, so each can continue where the other has stopped.
 //
-// The store has a connection of its own, because a client saves its last positions after it has
-// been closed. It needs the rights `read` and `publish` for the topic.
+// The store has its own connection, because a client saves its last positions after it has been
+// closed. The store needs the permissions `read` and `publish` for the topic.
 // Threads: Thread-safe. Load and Save wait up to five seconds for a broker. Errors: kPositionStore.
-// A value that cannot be parsed is an error, never a new start.
+// A value that cannot be parsed is an error; the subscription never silently starts over.
 #pragma once
 
 #include <atomic>
@@ -24,17 +24,17 @@ namespace belfry {
 // Keeps positions in a key-value topic.
 class BELFRY_API TopicPositionStore final : public PositionStore {
  public:
-  // Of `options`, only the endpoints, TLS and the times for connecting are used.
+  // Uses only the endpoints, TLS settings, connect timeout and reconnect backoff of `options`.
   TopicPositionStore(std::string topic, const ClientOptions& options, Login login = {});
 
-  // Reads the key of that name.
+  // Reads the positions from the key `name`.
   Error Load(const std::string& name, std::optional<Positions>* positions) override;
-  // Writes the key of that name.
+  // Writes the positions to the key `name`.
   Error Save(const std::string& name, const Positions& positions) override;
 
  private:
   const std::string topic_;
-  // Why there is no client.
+  // The error from Client::Create, if `client_` is null.
   Error bad_options_;
   const std::unique_ptr<Client> client_;
   std::atomic<bool> last_save_failed_{false};

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Topics with the setting `keys` have a value for each key: its latest message. Client::Put, Remove
-// and Add change it, Client::Get reads it, and a Mirror (mirror.h) follows all. Subscribers
-// get each change as a message.
+// A topic with the setting `keys` is a key-value store: the value of a key is its latest message.
+// Client::Put, Remove and Add change a value, Client::Get reads it, and a Mirror (mirror.h) follows
+// all values. Subscribers get each change as a message.
 //
 // Threads: Immutable values.
 #pragma once
@@ -22,22 +22,23 @@
 
 namespace belfry {
 
-// What Client::Put, Client::Remove and Client::Add take.
+// Options for Client::Put, Client::Remove and Client::Add.
 struct BELFRY_OPTIONS PutOptions {
-  // Only if the key has no value. Otherwise the result is kConditionFailed, with the position of
-  // the value that is there.
+  // Writes only if the key has no value. Otherwise the result is kConditionFailed, with the
+  // position of the existing value.
   bool if_absent = false;
-  // Only if this message is still the value: see Message::position and PublishOutcome::position.
+  // Writes only if the current value has this position (compare-and-set). See Message::position and
+  // PublishOutcome::position.
   std::optional<Position> if_value{};
-  // The value is removed after this time. 0: it stays.
+  // The value is removed after this time; 0 means never.
   std::chrono::milliseconds ttl{0};
   // Names and values that are stored with the value.
   std::vector<std::pair<std::string, std::string>> headers{};
-  // As PublishOptions::timeout.
+  // See PublishOptions::timeout.
   std::chrono::milliseconds timeout = std::chrono::seconds(10);
   // For the library; leave it as it is.
   OptionsLayout<PutOptions> layout{};
-  // As PublishOptions::idempotency_key.
+  // See PublishOptions::idempotency_key.
   std::string idempotency_key{};
 };
 
@@ -45,7 +46,7 @@ struct BELFRY_OPTIONS PutOptions {
 struct GetResult {
   // Set if the value could not be read.
   Error error{};
-  // None: the key has no value, or there is an error.
+  // Empty if the key has no value or there is an error.
   std::optional<Message> value{};
 
   // True if there is no error.

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A worker of a group. Each message of the group's topics goes to one of its workers:
+// A worker in a consumer group. Each message of the group's topics goes to one of its workers:
 //
 //   belfry::Worker billing = client->Work("billing", "orders.>", [](const belfry::Message& order) {
 //     Charge(order);
 //   });
 //
-// A message is done when the handler returns. If its topic has replay, the message comes again when
-// the handler throws or misses the deadline, or when the worker dies. So a handler may get a
-// message twice; Message::uid() recognises it, and Message::ExtendDeadline() gives a long handler
-// more time. Live messages come at most once. The first worker creates the group.
+// A message is acknowledged when the handler returns. A message of a replay topic is redelivered if
+// the handler throws or misses the deadline, or if the worker dies. So a handler may get a message
+// twice; Message::uid() identifies duplicates, and Message::ExtendDeadline() gives a slow handler
+// more time. Live messages are delivered at most once. The first worker creates the group.
 //
-// Destroying a Worker, or Stop, ends it: afterwards no handler runs, unless it is ended inside a
-// callback of its client. It may outlive its Client.
-// Threads: Thread-safe, but for the end and for moves. Callbacks run on the client's executor.
+// Stop and the destructor end a Worker. Afterwards no handler runs, unless the worker was ended
+// inside a callback of its client. A Worker may outlive its Client.
+// Threads: Thread-safe, except for ending and moving. Callbacks run on the client's executor.
 #pragma once
 
 #include <chrono>
@@ -35,25 +35,27 @@ namespace client {
 class GroupWorker;
 }  // namespace client
 
-// Settings that are given replace those of the group when the worker starts.
+// The settings of a consumer group. Each field that is set replaces the group's setting when the
+// worker starts.
 struct [[gnu::abi_tag("v5")]] GroupSettings {
-  // A message that is not acknowledged within this time is redelivered. 30 s.
+  // A message that is not acknowledged within this time is redelivered. Default: 30 s.
   std::optional<std::chrono::milliseconds> deadline{};
   // An older spelling of max_attempts.
   std::optional<uint32_t> tries{};
-  // The pause before the second delivery attempt, which doubles with each further one. 1 s.
+  // The delay before the second delivery attempt, which doubles with each further attempt. Default:
+  // 1 s.
   std::optional<std::chrono::milliseconds> backoff{};
-  // A topic with replay. belfry.dead.GROUP.
+  // The dead-letter topic, which must be a replay topic. Default: belfry.dead.GROUP.
   std::optional<std::string> dead_letter{};
-  // A message waits until those before it with the same topic and key are done.
+  // If true, a message waits until earlier messages with the same topic and key are acknowledged.
   std::optional<bool> order_by_key{};
-  // The group is deleted when it has had no worker for so long. 0, the default: never.
+  // The group is deleted when it has had no worker for this long. The default, 0, means never.
   std::optional<std::chrono::milliseconds> expire_after{};
-  // Delivery attempts before a message goes to the dead-letter topic. 5; 0 means no limit.
+  // Delivery attempts before a message goes to the dead-letter topic. Default: 5; 0 means no limit.
   std::optional<uint32_t> max_attempts{};
 };
 
-// What Client::Work and Client::ServeInGroup take.
+// Options for Client::Work and Client::ServeInGroup.
 struct BELFRY_OPTIONS WorkOptions {
   // The settings of the group.
   GroupSettings settings{};
@@ -61,16 +63,17 @@ struct BELFRY_OPTIONS WorkOptions {
   Start start = Start::Earliest();
   // An older spelling of concurrency.
   uint32_t parallel = 1;
-  // How many more messages may wait in this process. By default as many as the handlers finish in
-  // 50 ms, at most 1,000. Their deadlines run while they wait.
+  // The maximum number of messages that wait for a handler in this process. The default is as many
+  // as the handlers finish in 50 ms, up to 1,000. Deadlines run while messages wait.
   std::optional<uint32_t> prefetch{};
-  // The group has lost messages, for instance to retention. One of its workers gets this, at least
-  // once.
+  // Called when the group has lost messages, for instance to retention. Each gap is reported at
+  // least once, to one of the group's workers.
   std::function<void(const Gap&)> on_gap{};
-  // The worker has joined. Called once, before the first message.
+  // Called once when the worker has joined, before the first message.
   std::function<void()> on_confirmed{};
-  // The worker has ended, because the broker refuses it: kBadGroup, kPermissionDenied. Null:
-  // ClientOptions::on_notice gets the error, as it gets temporary refusals.
+  // Called when the worker ends because the broker refuses it: kBadGroup or kPermissionDenied. If
+  // this is null, ClientOptions::on_notice gets the error. Temporary refusals always go to
+  // on_notice.
   std::function<void(const Error&)> on_refused{};
   // How many handlers may run at once, 1 to 1024; by default 1. The executor needs as many threads.
   std::optional<uint32_t> concurrency{};
@@ -81,9 +84,9 @@ struct BELFRY_OPTIONS WorkOptions {
 // A member of a consumer group, which leaves with this object.
 class BELFRY_API Worker {
  public:
-  // An empty one, to be assigned to.
+  // Creates an empty worker, to be assigned to.
   Worker();
-  // Made by Client::Work.
+  // Used by Client::Work.
   explicit Worker(std::shared_ptr<client::GroupWorker> worker);
   // Takes over the other worker.
   Worker(Worker&& other) noexcept;
@@ -92,11 +95,13 @@ class BELFRY_API Worker {
   // Calls Stop.
   ~Worker();
 
-  // Waits until the worker has joined. False: it has ended (see error()), or the time is over.
+  // Waits until the worker has joined. Returns false on timeout, or if the worker has ended (see
+  // error()).
   bool WaitUntilConfirmed(std::chrono::milliseconds timeout) const;
-  // Why the worker has ended.
+  // Returns the error that ended the worker.
   Error error() const;
-  // Waits for the handlers that run, reports their results, and gives the other messages back.
+  // Waits for the running handlers, reports their results, and returns the other messages to the
+  // group.
   void Stop();
 
  private:

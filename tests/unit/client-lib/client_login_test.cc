@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How a client logs in: what it shows for each connection, how it renews a token, and what becomes
-// of it when the broker refuses.
+// How a client logs in: which credentials it presents for each connection, how it renews a token,
+// and what it does when the broker refuses them.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -29,7 +29,7 @@ v1::ServerFrame WelcomeFor(Duration login) {
   return frame;
 }
 
-// Tokens "1", "2", … in this order.
+// The login supplies the tokens "1", "2", … in this order.
 class LoginTest : public testing::Test {
  protected:
   explicit LoginTest() : client_(OptionsOf(), [this] { return Next(); }) {}
@@ -43,7 +43,7 @@ class LoginTest : public testing::Test {
     if (problem_) return {.error = problem_};
     return {.token = std::to_string(++tokens_)};
   }
-  // The connection stays alive meanwhile. Whether a token is sent.
+  // Returns true if the client sends a token within `time`. Keeps the connection alive meanwhile.
   bool RenewsWithin(Duration time) {
     const size_t before = client_.transport().written().size();
     const auto renewed = [&] {
@@ -69,13 +69,13 @@ class LoginTest : public testing::Test {
   ClientHarness client_;
 };
 
-TEST_F(LoginTest, EachAttemptShowsFreshCredentials) {
+TEST_F(LoginTest, EachAttemptSendsFreshCredentials) {
   client_.Connect();
   client_.Reconnect();
   EXPECT_EQ(client_.connector->authorizations, (std::vector<std::string>{"Bearer 1", "Bearer 2"}));
 }
 
-TEST_F(LoginTest, WithoutCredentialsThereIsNoAttemptAndTheReasonIsTold) {
+TEST_F(LoginTest, DoesNotConnectWithoutCredentialsAndReportsWhy) {
   problem_ = Error{Error::kTimeout, "the login server is away", true, 0};
   client_.core->Step();
   EXPECT_EQ(client_.attempts(), 0u);
@@ -88,7 +88,7 @@ TEST_F(LoginTest, WithoutCredentialsThereIsNoAttemptAndTheReasonIsTold) {
   EXPECT_EQ(client_.core->state(), State::kConnected);
 }
 
-TEST_F(LoginTest, ATokenIsRenewedBeforeItEnds) {
+TEST_F(LoginTest, ATokenIsRenewedBeforeItExpires) {
   client_.core->Step();
   client_.Welcome(WelcomeFor(minutes(60)));
   EXPECT_FALSE(RenewsWithin(minutes(44)));
@@ -101,7 +101,7 @@ TEST_F(LoginTest, ATokenIsRenewedBeforeItEnds) {
   EXPECT_EQ(client_.core->stats().connects, 1u);
 }
 
-TEST_F(LoginTest, ARenewalThatFailsIsToldAndTriedAgainUntilTheEnd) {
+TEST_F(LoginTest, AFailedRenewalIsReportedAndRetriedUntilExpiry) {
   client_.core->Step();
   client_.Welcome(WelcomeFor(minutes(60)));
   problem_ = Error{Error::kTimeout, "the login server is away", true, 0};
@@ -110,7 +110,8 @@ TEST_F(LoginTest, ARenewalThatFailsIsToldAndTriedAgainUntilTheEnd) {
   EXPECT_NE(notices_[0].text.find(problem_.text), std::string::npos);
   problem_ = Error();
   EXPECT_TRUE(RenewsWithin(minutes(8)));
-  // Nobody answers it, and the end is near: more often, but not without a pause.
+  // The renewal gets no answer and the token expires soon, so the client retries more often, but
+  // with pauses.
   client_.transport().FinishWrites();
   int renewals = 0;
   for (int second = 0; second < 600; ++second) {
@@ -123,13 +124,13 @@ TEST_F(LoginTest, ARenewalThatFailsIsToldAndTriedAgainUntilTheEnd) {
   EXPECT_LT(renewals, 20);
 }
 
-TEST_F(LoginTest, ALoginThatDoesNotEndIsNotRenewed) {
+TEST_F(LoginTest, ALoginWithoutExpiryIsNotRenewed) {
   client_.Connect();
   EXPECT_FALSE(RenewsWithin(std::chrono::hours(3)));
   EXPECT_EQ(tokens_, 1);
 }
 
-TEST_F(LoginTest, ATokenThatHasEndedIsReplacedAtOnce) {
+TEST_F(LoginTest, AnExpiredTokenIsReplacedAtOnce) {
   client_.core->Step();
   client_.Welcome(WelcomeFor(minutes(1)));
   client_.Advance(seconds(10));
@@ -139,7 +140,7 @@ TEST_F(LoginTest, ATokenThatHasEndedIsReplacedAtOnce) {
   EXPECT_EQ(client_.connector->authorizations.back(), "Bearer 2");
 }
 
-TEST_F(LoginTest, ARefusedLoginIsToldAndTriedRarely) {
+TEST_F(LoginTest, ARefusedLoginIsReportedAndRetriedSlowly) {
   client_.core->Step();
   for (int i = 0; i < 20; ++i) {
     client_.transport().End(kNobody);
@@ -155,7 +156,7 @@ TEST_F(LoginTest, ARefusedLoginIsToldAndTriedRarely) {
   EXPECT_EQ(client_.core->state(), State::kConnected);
 }
 
-TEST_F(LoginTest, APublishThatWaitedInVainSaysWhy) {
+TEST_F(LoginTest, APublishThatTimesOutReportsTheRefusedLogin) {
   client_.core->Step();
   client_.transport().End(kNobody);
   PublishOptions options;
@@ -170,7 +171,7 @@ TEST_F(LoginTest, APublishThatWaitedInVainSaysWhy) {
   EXPECT_EQ(outcome.get().error.code, Error::kTimeout) << "of a broker that is gone";
 }
 
-// The function may take its time: neither the wait for a welcome nor Close is held up by it.
+// A Login may be slow: it neither uses up the connect timeout nor delays Close.
 TEST(ClientLogin, WaitsForCredentialsAsLongAsTheyTake) {
   const HeldTasks tasks;
   ClientHarness client;
@@ -201,8 +202,8 @@ TEST(ClientLogin, ClosesWhileItWaitsForCredentials) {
   EXPECT_FALSE(client.core->Step().has_value());
 }
 
-// The broker withdraws a subscription when its user loses the right.
-TEST(ClientLogin, ASubscriptionThatWorkedMayBeRefusedLater) {
+// The broker withdraws a subscription when its user loses the permission.
+TEST(ClientLogin, AConfirmedSubscriptionEndsWhenTheBrokerWithdrawsIt) {
   ClientHarness client;
   client.Connect();
   Log log;
@@ -221,7 +222,7 @@ TEST(ClientLogin, ASubscriptionThatWorkedMayBeRefusedLater) {
   EXPECT_EQ(made.error().code, Error::kPermissionDenied);
   EXPECT_FALSE(made.confirmed());
   EXPECT_EQ(client.core->stats().broker_subscriptions, 0u);
-  // It is not asked for again.
+  // The client does not subscribe again after a reconnect.
   client.Reconnect();
   EXPECT_FALSE(client.transport().last().has_subscribe());
 }

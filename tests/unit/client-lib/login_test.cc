@@ -23,7 +23,7 @@ LoginAnswer AnswerOf(Login login, std::string* threw = nullptr) {
   return answer;
 }
 
-TEST(Login, AUserAndAPassword) {
+TEST(Login, APasswordBecomesBasicAuthorization) {
   const LoginAnswer answer = AnswerOf(PasswordLogin("Aladdin", "open sesame"));
   EXPECT_TRUE(answer.error.ok()) << answer.error.text;
   EXPECT_EQ(answer.authorization, "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
@@ -49,7 +49,7 @@ TEST(Login, ATokenFileIsReadEachTime) {
   EXPECT_FALSE(TokenFileLogin(folder.path())().error.ok()) << "a folder";
 }
 
-TEST(Login, WhatCannotBeSentIsAnErrorWithoutTheSecret) {
+TEST(Login, InvalidCredentialsFailWithoutRevealingTheSecret) {
   for (const Credentials& credentials :
        {Credentials{}, Credentials{.user = "a", .password = "secret", .token = "secret"},
         Credentials{.user = "a:b", .password = "secret"}, Credentials{.password = "secret"},
@@ -61,7 +61,7 @@ TEST(Login, WhatCannotBeSentIsAnErrorWithoutTheSecret) {
   }
 }
 
-TEST(Login, WhatTheApplicationSaysOrThrowsIsTheError) {
+TEST(Login, ReportsTheErrorThatTheLoginReturnsOrThrows) {
   const Error away{Error::kTimeout, "the login server is away", true, 0};
   EXPECT_EQ(AnswerOf([&] { return Credentials{.error = away}; }).error.text, away.text);
   std::string threw;

@@ -49,7 +49,7 @@ class LoopRunnerTest : public testing::Test {
     return *runners_.emplace_back(
         std::make_shared<LoopRunner>(MakeThreadPool(1), loop_->threads()));
   }
-  // Returns the thread that has had the turn.
+  // Runs `work` in a turn of the loop, and returns the thread that ran it.
   std::thread::id InTurn(const std::function<void()>& work) {
     std::thread::id thread;
     loop_->reactor().Call([&] {
@@ -65,7 +65,7 @@ class LoopRunnerTest : public testing::Test {
     runner.WaitUntilIdle();
     return ran == turn;
   }
-  // A thread may lose its processor at any time, and then counts as slow.
+  // Retries, because a thread may be preempted at any time, and its task then counts as slow.
   bool EventuallyRunsOnLoop(CallbackRunner& runner) {
     for (int i = 0; i < 10'000; ++i) {
       if (RunsOnLoop(runner)) return true;

@@ -44,7 +44,7 @@ TEST(PositionsJson, ReadsEscapes) {
             (Positions{{{"/\tAü€🔔", {1, 2}}}, false, {}}));
 }
 
-TEST(PositionsJson, RefusesEverythingElse) {
+TEST(PositionsJson, RejectsMalformedAndIncompleteInput) {
   for (size_t size = 0; size < kOrdersJson.size(); ++size) {
     EXPECT_FALSE(PositionsFromJson(kOrdersJson.substr(0, size))) << size;
   }

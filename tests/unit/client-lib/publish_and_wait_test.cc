@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // PublishAndWait over a real socket, on which the publishing thread reads. The server confirms
-// every publish, but for payloads that ask for something else.
+// every publish, except those with the payloads "hang up" and "say nothing".
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -32,7 +32,7 @@ std::string Field(uint32_t number, std::string_view bytes) {
   return field;
 }
 
-// The ServerFrame that confirms all of a PublishBatch.
+// Returns the ServerFrame that confirms a whole PublishBatch.
 std::string ResultsOf(std::string_view batch) {
   std::string_view producer;
   uint64_t first = 0;

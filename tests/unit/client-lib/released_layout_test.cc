@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An application runs with a later libbelfry_client.so of the same name than it was built with. So
-// what is passed by value or reference keeps its size in every version; these are those of
-// 66f4e1b. Only structs with an OptionsLayout may grow, and only behind it.
+// An application may run with a later libbelfry_client.so than it was built with, under the same
+// soname. So every type that is passed by value or reference keeps its size of release 0.1. Only
+// structs with an OptionsLayout may grow, and only after that member.
 #include <belfry/belfry.h>
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@
 namespace belfry {
 namespace {
 
-TEST(ReleasedLayout, StaysAsReleased) {
+TEST(ReleasedLayout, ReleasedTypesKeepTheirSizes) {
   EXPECT_EQ(sizeof(released::ClientOptions), 352u);
   EXPECT_EQ(sizeof(TlsOptions), 96u);
   EXPECT_EQ(sizeof(released::SubscribeOptions), 328u);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Slow callbacks give the executor's other tasks a turn, and lose nothing by it.
+// Slow callbacks yield to the executor's other tasks without losing messages or their order.
 #include "client-lib/src/time_slice.h"
 
 #include <gtest/gtest.h>
@@ -70,7 +70,7 @@ TEST_F(SlowCallbacks, ThePositionFollowsEachMessage) {
   }
 }
 
-TEST_F(SlowCallbacks, WhatTheHandlerHasNotHadStaysInTheQueue) {
+TEST_F(SlowCallbacks, UnhandledMessagesStayInTheQueue) {
   const Subscription made = ReadSlowly();
   for (size_t left = 3; left > 0; --left) {
     EXPECT_EQ(made.queued(), left);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Subscriptions that begin with the values of keys, and mirrors, across breaks and retention.
+// Subscriptions that begin with the values of keys, and mirrors, across reconnects and retention.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 
 class ValuesHarness : public ReplayHarness {
  public:
-  // Answers the subscription that was asked for last.
+  // Answers the most recent subscribe request.
   void Begin(uint32_t topics_with_values, v1::Verdict verdict = v1::VERDICT_NEW) {
     const uint32_t id = LastSubscribe().id();
     transport().FinishWrites();
@@ -55,7 +55,7 @@ class ValuesHarness : public ReplayHarness {
   }
 };
 
-TEST(Values, ABreakAmongThemIsNoReasonToBeginAgain) {
+TEST(Values, AReconnectResumesInTheMiddleOfTheInitialValues) {
   ValuesHarness harness;
   ReplayLog log;
   harness.Connect();
@@ -84,7 +84,7 @@ TEST(Values, ABreakAmongThemIsNoReasonToBeginAgain) {
   EXPECT_EQ(resume.topics(0).values_end(), 0u);
 }
 
-TEST(Values, ThoseThatChangedMeanwhileComeFromTheLogAndBelongToThem) {
+TEST(Values, AReconnectDuringCatchUpRequestsAllValuesAgain) {
   ValuesHarness harness;
   ReplayLog log;
   harness.Connect();
@@ -99,7 +99,7 @@ TEST(Values, ThoseThatChangedMeanwhileComeFromTheLogAndBelongToThem) {
   EXPECT_EQ(ReplayHarness::Asked(harness.LastSubscribe()), Lines{});
 }
 
-TEST(Values, TheyComeAgainBehindAGap) {
+TEST(Values, AreDeliveredAgainAfterAGap) {
   ValuesHarness harness;
   ReplayLog log;
   harness.Connect();
@@ -117,7 +117,7 @@ TEST(Values, TheyComeAgainBehindAGap) {
   EXPECT_EQ(log.Take(), (Lines{"gap3 a 7:100-150", "attached a gapped 7:0", "a@99", "a@140"}));
 }
 
-TEST(Values, AreCompleteWhenThoseOfAllTopicsHaveCome) {
+TEST(Values, AreCompleteOnceEveryTopicHasSentItsValues) {
   ValuesHarness harness;
   ReplayLog log;
   harness.Connect();
@@ -126,14 +126,14 @@ TEST(Values, AreCompleteWhenThoseOfAllTopicsHaveCome) {
   harness.Begin(2);
   harness.Attach("a", 0);
   harness.ValuesSent("a", 100);
-  // Retention was faster.
+  // Retention overtook the subscription, so the values of "a" are sent again.
   harness.Attach("a", 0, v1::VERDICT_GAPPED);
   harness.ValuesSent("a", 200);
   EXPECT_FALSE(made.WaitUntilComplete(milliseconds(0)));
   harness.Attach("b", 0);
   harness.ValuesSent("b", 100);
   EXPECT_TRUE(made.WaitUntilComplete(milliseconds(0)));
-  // Nothing is there.
+  // A subscription that matches no topic is complete as soon as it is confirmed.
   Subscription none =
       harness.core->Subscribe(Wildcard("x.*"), log.handler(), log.options(Start::State()));
   EXPECT_FALSE(none.WaitUntilComplete(milliseconds(0)));
@@ -186,7 +186,7 @@ TEST_F(MirrorTest, HasTheValuesAndFollowsChanges) {
   EXPECT_FALSE(mirror_.Get("t", "b"));
   EXPECT_FALSE(mirror_.Get("other", "a"));
   EXPECT_EQ(mirror_.Values("t").size(), 1u);
-  // Of a topic without a log.
+  // The mirror ignores a message of a topic without a log.
   harness_.Deliver("live", "x");
   EXPECT_EQ(mirror_.size(), 1u);
 }
@@ -221,7 +221,7 @@ TEST_F(MirrorTest, ALogThatIsReplacedOrDeletedTakesItsValuesWithIt) {
   EXPECT_EQ(ReplayHarness::Asked(harness_.LastSubscribe()), Lines{});
 }
 
-TEST_F(MirrorTest, ABreakChangesNothing) {
+TEST_F(MirrorTest, KeepsItsValuesAcrossAReconnect) {
   harness_.Reconnect();
   harness_.Begin(0, v1::VERDICT_RESUMED);
   harness_.Attach("t", 100, v1::VERDICT_RESUMED);
