@@ -19,10 +19,13 @@ namespace belfry::cli {
 using Words = std::vector<std::string>;
 
 inline std::variant<Invocation, Exit> Parse(const Words& words) {
-  for (const char* name : {"BELFRY_SERVER", "BELFRY_TLS_CA", "BELFRY_TLS_CERT", "BELFRY_TLS_KEY",
-                           "BELFRY_USER", "BELFRY_PASSWORD_FILE", "BELFRY_TOKEN_FILE"}) {
+  for (const char* name :
+       {"BELFRY_SERVER", "BELFRY_TLS_CA", "BELFRY_TLS_CERT", "BELFRY_TLS_KEY", "BELFRY_USER",
+        "BELFRY_PASSWORD_FILE", "BELFRY_TOKEN_FILE", "BELFRY_URL", "BELFRY_CONTEXT"}) {
     unsetenv(name);
   }
+  // Hides the current context of whoever runs the tests.
+  setenv("XDG_CONFIG_HOME", "/nonexistent", 1);
   std::vector<const char*> pointers = {"belfry"};
   for (const std::string& word : words) pointers.push_back(word.c_str());
   return ParseCommandLine(static_cast<int>(pointers.size()), pointers.data());

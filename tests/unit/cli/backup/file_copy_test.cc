@@ -37,7 +37,7 @@ TEST(FileCopy, AppearsOnlyWhenFinished) {
   EXPECT_TRUE(std::filesystem::exists(path + "/empty"));
   EXPECT_EQ(copy->files(), 2u);
   EXPECT_EQ(copy->bytes(), 7u);
-  EXPECT_FALSE(std::filesystem::exists(path + ".partial"));
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder.path()), {}), 1);
 }
 
 TEST(FileCopy, LeavesNothingWhenAbandoned) {
@@ -48,8 +48,7 @@ TEST(FileCopy, LeavesNothingWhenAbandoned) {
     ASSERT_TRUE(copy.ok());
     ASSERT_TRUE(copy->Append("file", "x").ok());
   }
-  EXPECT_FALSE(std::filesystem::exists(path));
-  EXPECT_FALSE(std::filesystem::exists(path + ".partial"));
+  EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
 }
 
 TEST(FileCopy, RejectsADirectoryThatIsNotEmpty) {
