@@ -41,8 +41,8 @@ void TryStretched(test::ByteSource source) {
 }
 
 void TryAnswer(std::string_view bytes, size_t cut) {
-  const auto part = ReadHttpAnswer(bytes.substr(0, cut), false);
-  const auto whole = ReadHttpAnswer(bytes, false);
+  const auto part = http_client::ReadHttpAnswer(bytes.substr(0, cut), false);
+  const auto whole = http_client::ReadHttpAnswer(bytes, false);
   if (!part.ok()) {
     EXPECT_FALSE(whole.ok()) << "what is wrong does not become right";
   } else if (part->has_value()) {

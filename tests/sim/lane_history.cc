@@ -7,7 +7,7 @@ namespace belfry::sim {
 namespace {
 
 // A share in the lane's books may be outweighed by another up to this factor and still pay (see
-// broker/core/topic_shares.h), and our costs are estimates.
+// broker/core/session/topic_shares.h), and our costs are estimates.
 constexpr uint64_t kUnfairFactor = 4;
 
 }  // namespace
