@@ -12,7 +12,7 @@ continues where it was. A file is not checked again when only its includes chang
 passed before: run it before a release, then set CHECKED to the commit that passed.
 
 Sources of one batch are checked together, because the headers that they share take most of the time. A file in which
-only comments, texts and the project's includes have changed needs clang-format alone.
+only comments, texts and the folders of includes have changed needs clang-format alone.
 """
 import argparse
 import concurrent.futures
@@ -93,9 +93,10 @@ def changed(files: list[pathlib.Path]) -> list[pathlib.Path]:
 
 
 def code_of(source: str) -> str:
-    """Without comments, the project's includes, the contents of string literals, and differences in white space."""
+    """Without comments, the folders of includes, the contents of string literals, and differences in white space."""
+    included = " ".join(sorted(map(os.path.basename, INCLUDE.findall(source))))
     code = TOKEN.sub(lambda token: token["code"] or ('""' if token["text"] else ""), INCLUDE.sub("", source))
-    return re.sub(r'("")+', '""', re.sub(r" ?([^\w ]) ?", r"\1", " ".join(code.split())))
+    return re.sub(r'("")+', '""', re.sub(r" ?([^\w ]) ?", r"\1", " ".join(code.split()))) + included
 
 
 def has_new_code(file: pathlib.Path, origin: str | None) -> bool:
@@ -197,8 +198,9 @@ def main() -> int:
     for checked, settings in (([file for file in typed if file not in of_client], "--allow-untyped-calls"),
                               (of_client, "--config-file=client-lib/python/pyproject.toml")):
         if checked:
+            # As a namespace package, bench/grpc would hide grpc.
             said.append(complaints("/usr/bin/python3", "-m", "mypy", "--strict", settings, "--follow-imports=silent",
-                                   *map(str, checked)))
+                                   "--no-namespace-packages", *map(str, checked)))
     text = "".join(said)
     print(text or f"{len(cpp)} C++ and {len(python)} Python files checked, all clean")
     return 1 if text else 0

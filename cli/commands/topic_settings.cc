@@ -74,10 +74,9 @@ void TellDeleted(const Logs& before, const Logs& after) {
   Remark(fmt::format("# deleted {} in {}", Plural(messages, "message"), Plural(topics, "topic")));
 }
 
-// "this deletes 3 messages of topic a", without the server's address and the advice for programs.
+// "this deletes 3 messages of topic a", without the advice for programs.
 std::string DeletionOf(const Status& refusal) {
-  std::string text = TerminalText(MessageOf(refusal));
-  if (const size_t at = text.find("this deletes "); at != std::string::npos) text.erase(0, at);
+  const std::string text = TerminalText(MessageOf(refusal));
   return text.substr(0, text.rfind("; "));
 }
 
@@ -115,7 +114,9 @@ int RunTopicSet(const GlobalOptions& global, TopicSetCommand command) {
       Fail(fmt::format("{}, but there is no terminal to confirm on; add --yes", what));
       return kCannotAsk;
     }
-    if (!Confirmed(global, what)) {
+    // The question names the server, which the refusal does too.
+    const size_t loss = what.find("this deletes ");
+    if (!Confirmed(global, what.substr(loss == std::string::npos ? 0 : loss))) {
       return Fail("nothing was changed; answer y to confirm");
     }
     command.yes = true;

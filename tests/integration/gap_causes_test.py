@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""broker.proto has the one list of gap causes. The broker and each library name the same causes, by the same numbers."""
+"""broker.proto has the one list of gap causes. The broker and each library use its names and numbers."""
 import re
 import unittest
 

@@ -145,6 +145,8 @@ class Lint(unittest.TestCase):
         for other in (source.replace("000", "001"), source.replace("why", "NOLINT"), source + "Say();",
                       source.replace('"one"', "one"), '#include "a.h"\n' + source):
             self.assertNotEqual(lint.code_of(other), lint.code_of(source))
+        self.assertEqual(lint.code_of('#include "x/b.h"\n#include "y/a.h"\n'),
+                         lint.code_of('#include "a.h"\n#include "b.h"\n'))
         self.write("edited.cc", "// Another comment.\nint  edited;\n")
         with mock.patch.object(lint, "CLANG_TIDY", "no-such-program"):
             self.assertIn("clang-format", self.run_lint()[1])
