@@ -22,6 +22,9 @@ class Installing(unittest.TestCase):
         for file in (ROOT / "tools").iterdir():
             if file.is_file():
                 shutil.copy(file, self.folder / "tools")
+        (self.folder / "bench").mkdir()
+        for file in (ROOT / "bench").glob("*.py"):
+            shutil.copy(file, self.folder / "bench")
         self.stubs = self.folder / "stubs"
         self.stubs.mkdir()
         for name in ("apt-get", "systemctl", "update-rc.d"):
