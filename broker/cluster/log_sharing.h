@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the mesh needs from the code that shares logs between nodes (broker/replicas/remote). The
+// The mesh's interface to the code that shares logs between nodes (broker/replicas/remote). The
 // mesh carries the requests and their answers, and reports which nodes can be reached.
 //
 // Threads: Confined to the mesh. Errors: an error Status makes the mesh close the connection.

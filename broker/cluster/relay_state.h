@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a node announces about its relay of redis.upstream. See peer::v1::RelayState.
+// The state that a node announces for its relay of redis.upstream. See peer::v1::RelayState.
 //
 // Threads: a value.
 #pragma once

@@ -6,8 +6,7 @@
 // separators), and bytes that are not UTF-8. Text of more than kFieldBytesMax bytes (or as said) is
 // cut before a character and ends in "...".
 //
-// Threads: Immutable functions. They cannot fail. Source of the bound: faults.md, security
-// checklist 9.
+// Threads: Immutable functions. They cannot fail.
 #pragma once
 
 #include <string>

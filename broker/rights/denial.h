@@ -16,7 +16,7 @@ namespace belfry::rights {
 // Returns a text such as "chat may not publish orders.eu".
 std::string DeniedText(std::string_view user, Right right, std::string_view topic);
 
-// Both return PERMISSION_DENIED if the guard refuses.
+// These functions return PERMISSION_DENIED if the guard refuses.
 [[nodiscard]] Status Ask(Guard& guard, Right right, FilterView what);
 [[nodiscard]] Status AskAny(Guard& guard, Right right);
 

@@ -44,7 +44,7 @@ class Guard {
   [[nodiscard]] bool TakeRate(size_t bytes, const Clock& clock) {
     return usage_ == nullptr || TakeRate(bytes, clock.Now());
   }
-  // Both check permissions that concern no particular topic.
+  // Has and HasUpstream check permissions that concern no particular topic.
   [[nodiscard]] bool Has(Right right);
   [[nodiscard]] bool HasUpstream();
 

@@ -35,7 +35,7 @@ class RestoredTopics {
   int Run();
 
  private:
-  // What the running broker holds for a topic.
+  // The state of a topic on the running broker.
   enum class Found {
     kNothing,
     // A log that begins with restored messages.

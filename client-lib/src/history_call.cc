@@ -27,7 +27,7 @@ constexpr std::string_view kFetchMethod = "/belfry.v1.Broker/Fetch";
 // reader has left.
 class Stream final : private FetchConnection::User, public std::enable_shared_from_this<Stream> {
  public:
-  // How the call reaches its node.
+  // The route from the call to its node.
   struct Route {
     std::shared_ptr<NetworkLoop> loop;
     // Receives the connection after the call. May be null.

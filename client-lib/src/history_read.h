@@ -47,7 +47,7 @@ class ReadRoutes {
   bool closed_ BELFRY_GUARDED_BY(mutex_) = false;
 };
 
-// What to read, and from which node first.
+// The range to read, and the first node to ask.
 struct ReadQuery {
   static ReadQuery OfFetch(std::string_view topic, const FetchOptions& options, std::string first);
   // Builds a count query, for which FetchResult::messages is the number of keys that have a value.

@@ -70,7 +70,8 @@ class ReadBudget {
     backlog_bytes_ = 0;
     const int writes = std::exchange(writes_, 0);
     if (writes == 0) return;
-    // More input would only lengthen the queue of a subscriber that gets large writes already.
+    // Reading ahead saves system calls only if the turn had many small writes. After a large write,
+    // more input would only lengthen that subscriber's queue.
     const bool gains = !std::exchange(wrote_much_, false) && writes >= kManyWrites;
     backlog_time_ =
         gains && backlog_bytes_max_ != 0 ? std::min(write_time, kBacklogTimeMax) : Duration(0);

@@ -24,8 +24,8 @@ class ParcelBuilder {
   explicit ParcelBuilder(MemoryBudget& budget) : budget_(budget) {}
 
   bool empty() const { return size_ == 0; }
-  // Both return false if the message does not fit into the current parcel; call Take first. The
-  // first message's timer stands for the whole parcel.
+  // These functions return false if the message does not fit into the current parcel; call Take
+  // first. The first message's timer stands for the whole parcel.
   [[nodiscard]] bool Add(const wire::PublishView& publish, const Record::Stamp& stamp);
   [[nodiscard]] bool Add(const Ref<const Record>& record);
   // Returns the gathered messages, and empties the builder.

@@ -13,7 +13,7 @@ namespace belfry::core {
 
 enum class Mutant : uint8_t {
   kNone,
-  // lane.cc
+  // session/live_lane.cc
   kGapLost,
   kGapMiscounted,
   kGapBehindTheMessage,
@@ -54,7 +54,7 @@ enum class Mutant : uint8_t {
   kSpillDropped,
   kSpillReordered,
   kRoomNotAwaited,
-  // broker.cc, node.cc: what concerns peers
+  // routing/router.cc, node_news.cc: what concerns peers
   kPeersNotAwaited,
   kNoEarlyDelivery,
   kWaitersNotWoken,

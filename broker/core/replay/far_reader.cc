@@ -13,7 +13,7 @@ struct FarReader::Range {
   Offset to = 0;
   // Set for a range that is read ahead.
   std::shared_ptr<void> room{};
-  // Whichever of these two comes first waits for the other.
+  // The answer and the callback that takes it may arrive in either order.
   std::optional<ReadAnswer> answer{};
   std::function<void(ReadAnswer)> take{};
   // The end offset and the average message size of the answer's chunk.

@@ -99,7 +99,7 @@ void ReplayLane::TellUnlisted(const Listing& listing) {
   }
   const bool had_position = HasExactPosition();
   for (const std::string& topic : unlisted) {
-    // Only a store on disk has rows, and a wildcard lists only the recent ones.
+    // Only a store on disk keeps rows for forgotten topics, and a wildcard lists the recent ones.
     const bool may_have_row =
         filter_.kind != FilterKind::kLiteral && !is_in_memory(topic) && Matches(filter_, topic);
     may_have_row ? LookUp(topic, {}) : TellGone(topic);

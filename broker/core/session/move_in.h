@@ -93,7 +93,7 @@ class MoveIn {
   bool is_released_ = false;
   bool is_counted_ = false;
   bool keeps_ids_ = false;
-  // Both are Instant::max() until the event occurs.
+  // Each time is Instant::max() until its event occurs.
   Instant claimed_at_ = Instant::max();
   Instant repeated_at_ = Instant::max();
 };

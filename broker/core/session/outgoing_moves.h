@@ -51,7 +51,8 @@ class OutgoingMoves {
   void FailWave(MoveResult why);
   // Before the cut, the wave can be tried again without a loss.
   void RetryWave(MoveResult why);
-  // Returns false, and retries the wave, if the node's cut number has reached `cut` already.
+  // Cuts off the wave's sessions, and returns whether there are any. Retries the wave instead if
+  // the node has already stamped messages with `cut`.
   bool CutWave(Cut cut);
   void DrainWave();
   // Call when the move's target counts the session's subscribers.

@@ -91,8 +91,7 @@ class Sessions {
   // In the order of parking, which is also the order in which the grace periods end.
   std::list<std::unique_ptr<Session>> parked_;
   absl::flat_hash_map<SessionId, std::list<std::unique_ptr<Session>>::iterator> parked_places_;
-  // The charged bytes, and the number of observations of the remaining memory, at the last
-  // ShedMemory.
+  // The charged bytes and MemoryBudget::observations() at the last ShedMemory.
   size_t shed_charged_ = 0;
   uint64_t shed_observation_ = 0;
   // Reused to avoid allocations.

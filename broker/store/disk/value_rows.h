@@ -49,7 +49,7 @@ void FindPlaces(
 using VisitValueRow = absl::FunctionRef<bool(core::Offset, const ValueRow&)>;
 bool ScanValueRows(RocksStore& store, const rocksdb::ReadOptions& options, uint64_t topic,
                    core::Offset from, core::Offset to, VisitValueRow visit);
-// Reads about `bytes_max` ahead.
+// Visits the rows at these offsets in ascending order, and reads at most about `bytes_max` ahead.
 bool GetValueRows(RocksStore& store, const rocksdb::ReadOptions& options, uint64_t topic,
                   std::vector<core::Offset> offsets, size_t bytes_max, VisitValueRow visit);
 

@@ -35,7 +35,7 @@ struct [[gnu::packed]] ValueTable::Header {
   uint16_t position = 0;
   uint16_t distance = 0;
   uint16_t key_size = 0;
-  // The Layout, unless the message is large.
+  // The fields of Layout. They are unused if `is_large` is set.
   uint32_t key_at : kSmallBits = 0;
   uint32_t message_size : kSmallBits = 0;
   bool is_hole : 1 = false;

@@ -295,7 +295,7 @@ TEST(Load, RefusesDeepNestingInsteadOfRecursing) {
   EXPECT_THAT(ErrorOf("a = " + std::string(100'000, '[')), StartsWith("belfry.toml:1:"));
 }
 
-// faults.md B12: whatever stands in a file, it loads or is refused with one line that says where.
+// Whatever stands in a file, it loads or is refused with one line that says where.
 TEST(Load, ASyntaxErrorTakesOneLine) {
   EXPECT_THAT(ErrorOf("[security]\ninsecure = fa\nlse"), HasSubstr("saw 'fa'"));
 }

@@ -48,7 +48,7 @@ TEST(Log, WritesJsonLines) {
                           "\"topic\":\"a\\\"b\\u000a\",\"count\":3,\"ok\":false,\"rate\":null}"));
 }
 
-// faults.md B13: whatever a client sends, its line stays one line of bounded size.
+// Whatever a client sends, its line stays one line of bounded size.
 TEST(Log, FieldsCannotForgeLines) {
   ManualClock clock;
   for (const LogFormat format : {LogFormat::kText, LogFormat::kJson}) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Hostile filters and topics (faults.md O10): what a match costs is counted in visits, not in time.
+// Hostile filters and topics: what a match costs is counted in visits, not in time.
 // A visit is a tree node entered or a byte of the topic looked at by a glob.
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
