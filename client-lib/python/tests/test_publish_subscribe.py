@@ -112,6 +112,12 @@ async def test_a_busy_consumer_lets_other_tasks_run(stage, broker, advance_clock
     assert order == ["1", "other", "2", "other", "3", "other"]
 
 
+def test_a_pickled_request_error_has_the_name_that_earlier_releases_know():
+    pickled = pickle.dumps(belfry.RequestError("TIMEOUT", "too late"), protocol=0)
+    assert b"belfry._errors\nRequestError" in pickled
+    assert type(pickle.loads(pickled)) is belfry.RequestError
+
+
 async def test_failures_that_nobody_awaits_are_logged_once_and_counted(stage, broker, caplog):
     client = await stage.connect(broker, on_notice=None)
     for _ in range(100):
