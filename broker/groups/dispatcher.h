@@ -212,7 +212,7 @@ class Dispatcher {
     // Null if no attempt has failed under this dispatcher.
     std::unique_ptr<const LastFailure> failure{};
 
-    // Whether operators are told of the message. One or two failures are ordinary.
+    // Stuck messages are reported to operators. One or two failed attempts are normal.
     bool is_stuck() const { return failed_attempts >= 3; }
     // Returns the name under which Progress tracks the message.
     std::string_view topic() const {

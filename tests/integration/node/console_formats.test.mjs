@@ -65,7 +65,7 @@ test("a frame of the Socket.IO adapter has its packet decoded", () => {
   for (const header of ['{"parts":[-5]}', '{"parts":"abcd"}', "null", "{"]) assert.equal(frame(header, "81 a1 61 01"), undefined, header);
 });
 
-test("filters are told from names, and from the wildcards of other systems", () => {
+test("a wildcard filter is distinguished from a topic name, and from the wildcard syntax of other brokers", () => {
   assert.deepEqual([">", "a.*.b", "a.>", "a*", "a.b", "room:*", "$a.*"].filter(isFilter), [">", "a.*.b", "a.>"]);
   assert.deepEqual(["a.#", "a.+.>", "a/+/b"].map((name) => doubtOf(name).filter), ["a.>", "a.*.>", false]);
   assert.deepEqual(["sales*", "glob:a.*"].map((name) => doubtOf(name).glob), ["sales*", "a.*"]);

@@ -24,7 +24,7 @@ inline std::variant<Invocation, Exit> Parse(const Words& words) {
         "BELFRY_PASSWORD_FILE", "BELFRY_TOKEN_FILE", "BELFRY_URL", "BELFRY_CONTEXT"}) {
     unsetenv(name);
   }
-  // Hides the current context of whoever runs the tests.
+  // Keeps the developer's saved contexts out of the tests.
   setenv("XDG_CONFIG_HOME", "/nonexistent", 1);
   std::vector<const char*> pointers = {"belfry"};
   for (const std::string& word : words) pointers.push_back(word.c_str());
