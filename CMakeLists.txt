@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
-project(belfry VERSION 0.5.0 LANGUAGES C CXX
+project(belfry VERSION 0.6.0 LANGUAGES C CXX
         DESCRIPTION "A clustered publish/subscribe broker")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")

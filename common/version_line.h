@@ -9,7 +9,7 @@
 
 namespace belfry {
 
-// "belfryd 0.5.0 (1a2b3c4)". A build from sources without their git repository has no commit.
+// "belfryd 0.6.0 (1a2b3c4)". A build from sources without their git repository has no commit.
 std::string VersionLine(const std::string& program);
 
 }  // namespace belfry

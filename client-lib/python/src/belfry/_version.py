@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: Apache-2.0
-VERSION = "0.5.0"
+VERSION = "0.6.0"
