@@ -286,7 +286,9 @@ void Model::AccountDrops(ModelSession& s) {
     if (!lane) continue;
     lane->DroppedAnywhere(dropped);
     Verdict age = I9AgeDropWasDue(*lane, AttendedTime(s), least_bounds_.age_max.count());
-    if (age) {
+    // A run is delivered after its publishes, and one of large payloads can overflow the lane.
+    const bool overflowed = in_runs_ && !I9OverflowWasDue(*lane, Message{}, least_bounds_);
+    if (age && !overflowed) {
       undue = std::move(age);
     } else {
       due = true;

@@ -41,6 +41,11 @@ TEST(Sim, EverythingHappensSometimes) {
   EXPECT_EQ(coverage.Unseen(), std::vector<std::string>{});
 }
 
+TEST(Sim, ModelAllowsARunOfLargePayloadsToOverflowDefaultBounds) {
+  const SeedResult result = RunSeed(13436);
+  EXPECT_TRUE(result.ok()) << result.Explain();
+}
+
 TEST(Sim, TwoRunsOfASeedAreTheSameAndTwoSeedsAreNot) {
   EXPECT_EQ(RunSeed(7).hash, RunSeed(7).hash);
   EXPECT_NE(RunSeed(7).hash, RunSeed(8).hash);
