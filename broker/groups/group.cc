@@ -83,7 +83,7 @@ void Group::Send(const std::string& mailbox, std::string_view reply) {
 // ---- requests
 
 void Group::OnRequest(v1::GroupRequest request) {
-  if (phase_ == Phase::kRunning || phase_ == Phase::kPaused) {
+  if (is_serving()) {
     Handle(request);
     ScheduleStep();
   } else if (waiting_.size() < kWaitingMax && waiting_bytes_ < kWaitingBytesMax) {
@@ -101,7 +101,8 @@ void Group::Pause() {
 }
 
 void Group::MoveReader(const std::string& node_id) {
-  if (phase_ == Phase::kRunning && reader_ && reader_->MoveTo(node_id)) reader_target_ = node_id;
+  // A stopping node without clients pauses its groups before it transfers their shards.
+  if (is_serving() && reader_ && reader_->MoveTo(node_id)) reader_target_ = node_id;
 }
 
 void Group::HandOverLiveMessages() {
@@ -684,7 +685,7 @@ std::string Group::Problem() const {
 }
 
 std::optional<v1::GroupStatus> Group::Describe() const {
-  if (phase_ != Phase::kRunning && phase_ != Phase::kPaused) return std::nullopt;
+  if (!is_serving()) return std::nullopt;
   v1::GroupStatus status = totals_;
   status.set_filter(store_.group().filter());
   status.set_node_id(context_.node_id);

@@ -115,6 +115,8 @@ class Group final : public std::enable_shared_from_this<Group>,
   void OnReaderEvent() override { ScheduleStep(); }
   void OnStoreEvent() override { ScheduleStep(); }
 
+  // Whether the group is loaded and handles requests, even if it dispatches no more.
+  bool is_serving() const { return phase_ == Phase::kRunning || phase_ == Phase::kPaused; }
   void ScheduleStep();
   // Does all pending work: finishes loading, reads, dispatches, writes and replies.
   void Step();

@@ -105,6 +105,30 @@ test('a dead letter that is retried by ID stays with its worker through a restar
   assert.deepEqual(started, ['letter', 'letter', 'next']);
 });
 
+test('a node without clients hands over the backlog of a live group when it stops', async t => {
+  const stage = new Stage();
+  t.after(() => stage.end());
+  const nodes = await stage.cluster();
+  const group = async () => JSON.parse(await belfry(nodes[0], 'group', 'show', 'jobs', '--json'));
+  await belfry(nodes[0], 'cluster', 'balance', '--timeout', '2m');
+  await belfry(nodes[0], 'group', 'set', 'jobs', '--filter', 'live.jobs', '--deadline', '1h');
+  const [host] = nodes.splice('abc'.indexOf((await group()).node), 1);
+  const client = await stage.connect(nodes[0], { onNotice() {} });
+  const [handled, gaps] = [[], []];
+  const first = new EventEmitter();
+  await client.work('jobs', 'live.jobs', job => (handled.push(job.text()) === 1 ? once(first, 'finish') : undefined), {
+    concurrency: 1,
+    onGap: gap => gaps.push(gap.cause),
+  });
+  const jobs = Array.from({ length: 50 }, (_, number) => String(number));
+  await Promise.all(jobs.map(job => client.publish('live.jobs', job)));
+  await eventually('the jobs wait', async () => handled.length === 1 && (await group()).lag === jobs.length);
+  await host.end();
+  first.emit('finish');
+  await eventually('the backlog is handled or lost', () => handled.length >= jobs.length || gaps.length !== 0);
+  assert.deepEqual([handled.sort((a, b) => a - b), gaps], [jobs, []]);
+});
+
 test("a job stays with its worker when the group's node crashes, and a void attempt aborts", async t => {
   const [stage, ...nodes] = await clusterFor(t);
   await belfry(nodes[0], 'cluster', 'balance', '--timeout', '2m');
