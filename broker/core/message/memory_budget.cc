@@ -14,7 +14,8 @@ constexpr std::array<size_t, 6> kThresholds = {0, 70, 80, 90, 100, 120};
 // Above the threshold of evictions, which go first, and below that of new sessions, so that a
 // client can still connect and remove entries.
 constexpr size_t kLargeTopicsPercent = 82;
-constexpr size_t kAllTopicsPercent = 85;
+constexpr size_t kGrowingTopicsPercent = 85;
+constexpr size_t kSteadyTopicsPercent = 87;
 
 size_t ShardOfThisThread() {
   static std::atomic<size_t> threads{0};
@@ -67,8 +68,8 @@ MemoryLevel MemoryBudget::level() const {
 
 bool MemoryBudget::RefusesGrowth(size_t stored, InMemoryTopic topic) const {
   if (limit_ == 0 || stored <= guaranteed()) return false;
-  if (topic.is_steady) return level() >= MemoryLevel::kRefuseSubscribers;
-  return counted() > ShareOf(topic.is_large ? kLargeTopicsPercent : kAllTopicsPercent);
+  if (topic.is_steady) return counted() > ShareOf(kSteadyTopicsPercent);
+  return counted() > ShareOf(topic.is_large ? kLargeTopicsPercent : kGrowingTopicsPercent);
 }
 
 void MemoryBudget::PaceReading(size_t chunk_bytes) const {

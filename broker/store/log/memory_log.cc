@@ -167,8 +167,9 @@ void MemoryLog::Store(Topic& topic, core::Append append, Commit* commit) {
   if (topic.head == 0 && topic.settings.keys != 0) topic.time_unix_us = gone_time_us_;
   std::optional<ChangingValues> values;
   if (topic.settings.keys != 0) values.emplace(*this, topic);
-  AppendPlan plan = PlanAppend(std::move(append), window, topic.head, values ? &*values : nullptr,
-                               LacksMemoryFor(topic));
+  const bool lacks_memory = LacksMemoryFor(topic, append);
+  AppendPlan plan =
+      PlanAppend(std::move(append), window, topic.head, values ? &*values : nullptr, lacks_memory);
   commit->settled.push_back(std::move(plan.settled));
   stats_.duplicates += plan.duplicates;
   CountValues(topic);
@@ -256,12 +257,18 @@ void MemoryLog::CountBytes(Topic& topic) {
   stats_.held_bytes += bytes - std::exchange(topic.held_bytes, bytes);
 }
 
-bool MemoryLog::LacksMemoryFor(const Topic& topic) const {
+bool MemoryLog::LacksMemoryFor(const Topic& topic, const core::Append& append) const {
   const core::MemoryBudget* const budget = options_.budget;
   if (budget == nullptr || budget->level() < core::MemoryLevel::kEvict) return false;
   const core::TopicSettings& settings = topic.settings;
   const bool has_all_messages = settings.retain_messages != 0 &&
                                 topic.head - topic.handle->floor() >= settings.retain_messages;
+  if (has_all_messages && settings.keys == 0) {
+    // Much smaller messages replace the large ones of a peak, and so free memory.
+    const uint64_t half_average = topic.bytes / settings.retain_messages / 2;
+    const auto is_small = [&](const auto& record) { return record->bytes().size() <= half_average; };
+    if (std::ranges::all_of(append.records, is_small)) return false;
+  }
   // Whole pieces go, so a topic at this limit stays somewhat below it.
   const bool has_all_bytes = settings.retain_bytes != 0 && topic.handle->floor() != 0 &&
                              topic.bytes >= settings.retain_bytes / 2;
@@ -432,14 +439,17 @@ core::StorePosition MemoryLog::committed() const {
 Ref<const ReplayTopic> MemoryLog::Create(std::string_view name,
                                          const core::TopicSettings& settings) {
   if (const Ref<Topic> topic = topics_.Open(name)) return topic->handle;
-  return topics_
-      .FindOrAdd(name, settings,
-                 [&] {
-                   auto handle = Ref<const ReplayTopic>::Adopt(
-                       new ReplayTopic(*this, std::string(name), NewEpoch(), ++last_topic_id_));
-                   return Ref<Topic>::Adopt(new Topic(std::move(handle), settings));
-                 })
-      .first->handle;
+  const auto [topic, made] = topics_.FindOrAdd(name, settings, [&] {
+    auto handle = Ref<const ReplayTopic>::Adopt(
+        new ReplayTopic(*this, std::string(name), NewEpoch(), ++last_topic_id_));
+    return Ref<Topic>::Adopt(new Topic(std::move(handle), settings));
+  });
+  if (made) {
+    // The log may never get a message, so the next Trim checks whether it is empty.
+    MutexLock lock(mutex_);
+    due_.Wait(topic, clock_.SinceBoot().count());
+  }
+  return topic->handle;
 }
 
 Ref<const ReplayTopic> MemoryLog::Find(std::string_view name) const {

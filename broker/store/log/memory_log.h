@@ -119,7 +119,7 @@ class MemoryLog : public TopicStore {
   // The topic may have more or fewer values now.
   void CountValues(const Topic& topic) BELFRY_REQUIRES(mutex_);
   void CountBytes(Topic& topic) BELFRY_REQUIRES(mutex_);
-  bool LacksMemoryFor(const Topic& topic) const BELFRY_REQUIRES(mutex_);
+  bool LacksMemoryFor(const Topic& topic, const core::Append& append) const BELFRY_REQUIRES(mutex_);
   // By the clock that values expire by.
   int64_t NowMicros() const;
   // Trim comes back to it when its oldest message is too old, or a value expires.

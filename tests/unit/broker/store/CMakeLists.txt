@@ -2,7 +2,7 @@
 belfry_test(store_memory_test
   SOURCES log/append_plan_test.cc log/chunk_test.cc log/due_topics_test.cc log/topic_table_test.cc
           log/forgotten_logs_test.cc entries/lease_queues_test.cc log/producer_window_test.cc
-          entries/value_table_test.cc
+          entries/value_table_test.cc log/memory_log_test.cc
   DEPS belfry_store_memory rapidcheck rapidcheck_gtest
   LABELS unit)
 belfry_test(store_test

@@ -46,7 +46,7 @@ TEST(MemoryBudget, LargeTopicsStopGrowingFirstAndSteadyOnesLast) {
   EXPECT_EQ(refusals(810, 500), std::vector<bool>({false, false, false}));
   EXPECT_EQ(refusals(830, 500), std::vector<bool>({true, false, false}));
   EXPECT_EQ(refusals(860, 500), std::vector<bool>({true, true, false}));
-  EXPECT_EQ(refusals(910, 500), std::vector<bool>({true, true, true}));
+  EXPECT_EQ(refusals(880, 500), std::vector<bool>({true, true, true}));
   EXPECT_EQ(refusals(910, budget.guaranteed()), std::vector<bool>({false, false, false}));
 }
 
