@@ -215,6 +215,17 @@ bool CallbackRunner::AwaitHandlers(std::chrono::steady_clock::time_point deadlin
   return AwaitZero(handling_, deadline);
 }
 
+std::shared_ptr<void> CallbackRunner::BeginOperation() {
+  operations_.fetch_add(1);
+  return {this, [weak = weak_from_this()](void* /*unowned*/) {
+            if (const auto runner = weak.lock()) runner->Lower(runner->operations_, 1);
+          }};
+}
+
+bool CallbackRunner::AwaitOperations(std::chrono::steady_clock::time_point deadline) {
+  return AwaitZero(operations_, deadline);
+}
+
 void CallbackRunner::OnUse() const {
   for (Handling* one = innermost_handling_; one != nullptr; one = one->outer_) {
     if (&one->runner_ == this) one->has_used_client_ = true;

@@ -119,6 +119,10 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   static bool IsHandling(const void* owner);
   // Waits for the handlers that run on other threads. False: the time was over first.
   bool AwaitHandlers(std::chrono::steady_clock::time_point deadline);
+  // Counts an operation whose handler runs elsewhere, until the returned token is destroyed.
+  std::shared_ptr<void> BeginOperation();
+  // Waits for these operations. False: the time was over first.
+  bool AwaitOperations(std::chrono::steady_clock::time_point deadline);
   // Call when this thread begins an operation, and before it makes the client refuse operations.
   void OnUse() const;
   void OnClosing();
@@ -181,6 +185,7 @@ class CallbackRunner : public std::enable_shared_from_this<CallbackRunner> {
   std::atomic<size_t> outstanding_{0};
   std::atomic<size_t> running_{0};
   std::atomic<size_t> handling_{0};
+  std::atomic<size_t> operations_{0};
   std::atomic<std::thread::id> closed_by_{};
   std::atomic<int> waiters_{0};
   Mutex mutex_;

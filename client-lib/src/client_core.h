@@ -157,6 +157,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   bool StopSubscriptions(Instant until, CallbackRunner::Progress& progress);
   bool AwaitResults(Instant until);
   bool AwaitReplies(Instant until);
+  // Waits for the tokens of DirectCalls::DelayDrain.
+  bool AwaitOperations(Instant until, CallbackRunner::Progress& progress);
   bool StopLeases(Instant until, CallbackRunner::Progress& progress);
   bool ReleaseHeldValues(Instant until, HandOver hand_over, CallbackRunner::Progress& progress);
   void Linger(std::chrono::milliseconds time);

@@ -38,7 +38,8 @@ bool ClientCore::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   CallbackRunner::Progress progress(*runner_, /*is_patient=*/is_drain_thread);
   const bool handlers_ended = StopSubscriptions(until, progress);
   // Leave half of the remaining time for leases and publishes.
-  const bool is_answered = AwaitReplies(until - TimeLeft(until) / 2);
+  const Instant answered_by = until - TimeLeft(until) / 2;
+  const bool is_answered = AwaitReplies(answered_by) && AwaitOperations(answered_by, progress);
   const bool stopped =
       AwaitResults(until) && is_answered && handlers_ended && servers_stopped && workers_stopped;
   const bool in_time = ReleaseHeldValues(until, hand_over, progress) && stopped;
@@ -177,6 +178,15 @@ bool ClientCore::AwaitReplies(Instant until) {
   return is_idle.wait_until(until) == std::future_status::ready;
 }
 
+bool ClientCore::AwaitOperations(Instant until, CallbackRunner::Progress& progress) {
+  // Any other thread may be the one that the completion handlers need.
+  if (!is_drain_thread) return true;
+  // A coroutine that a callback has spawned may be queued on the executor. This task follows it.
+  runner_->Post([] {}, runner_->BeginOperation());
+  const auto await = [this](Instant next) { return runner_->AwaitOperations(next); };
+  return progress.Await(until, await) == Waited::kDone;
+}
+
 bool ClientCore::StopLeases(Instant until, CallbackRunner::Progress& progress) {
   // Reserve some time for releasing the leases.
   const Instant stop_by = until - std::min<Duration>(TimeLeft(until) / 4, std::chrono::seconds(1));
@@ -194,6 +204,7 @@ bool ClientCore::StopLeases(Instant until, CallbackRunner::Progress& progress) {
                                  : progress.Await(stop_by, await) == Waited::kDone;
     in_time = has_stopped && in_time;
   }
+  in_time = AwaitOperations(stop_by, progress) && in_time;
   // Flush, so that the next holders see what was written under the leases.
   Flush(MillisecondsLeft(stop_by));
   return in_time;

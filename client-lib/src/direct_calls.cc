@@ -125,6 +125,11 @@ CancelFunction DirectCalls::Fetch(std::string_view topic, const FetchOptions& op
               });
 }
 
+std::shared_ptr<void> DirectCalls::DelayDrain() const {
+  const auto core = Usable(core_);
+  return core == nullptr ? nullptr : core->runner().BeginOperation();
+}
+
 void DirectCalls::Drain(std::chrono::milliseconds timeout, HandOver hand_over,
                         std::function<void(bool)> done) const {
   done = Guarded(core_, std::move(done));

@@ -150,7 +150,8 @@ class BELFRY_ASIO_KIND AsioClient {
   }
 
   // Runs Client::Drain while the executor continues to call handlers and on_lost, and completes
-  // with the result of Drain. This operation cannot be cancelled.
+  // with the result of Drain. It also waits for the other operations, and for those that their
+  // completion handlers start. This operation cannot be cancelled.
   template <class Token>
   auto AsyncDrain(std::chrono::milliseconds timeout, Token&& token) const {
     return AsyncDrain(timeout, HandOver::kNo, std::forward<Token>(token));
@@ -168,9 +169,11 @@ class BELFRY_ASIO_KIND AsioClient {
   template <class Result, detail::Cancellation Cancels, class Token, class Begin>
   auto Initiate(std::remove_reference_t<Token>& token, Begin begin) const {
     return detail::net::async_initiate<Token, void(Result)>(
-        [io = executor_](auto handler, Begin given) {
+        [io = executor_, calls = calls_](auto handler, Begin given) {
           using Operation = detail::AsioOperation<Result, decltype(handler)>;
-          Operation::template Start<Cancels>(io, std::move(handler), given);
+          constexpr bool kIsDrain = Cancels == detail::Cancellation::kNever;
+          Operation::template Start<Cancels>(io, std::move(handler), given,
+                                             kIsDrain ? nullptr : calls.DelayDrain());
         },
         token, std::move(begin));
   }

@@ -57,13 +57,16 @@ enum class Cancellation {
 template <class Result, class Handler>
 class BELFRY_ASIO_KIND AsioOperation {
  public:
-  AsioOperation(const net::any_io_executor& io, Handler handler)
-      : waiter_(std::in_place, io, std::move(handler)) {}
+  AsioOperation(const net::any_io_executor& io, Handler handler, std::shared_ptr<void> delay)
+      : waiter_(std::in_place, io, std::move(handler), std::move(delay)) {}
 
-  // `begin` takes a callback for the result, and may return a CancelFunction.
+  // `begin` takes a callback for the result, and may return a CancelFunction. `delay` is kept until
+  // the handler has returned.
   template <Cancellation Cancels, class Begin>
-  static void Start(const net::any_io_executor& io, Handler handler, Begin& begin) {
-    const auto operation = std::make_shared<AsioOperation>(io, std::move(handler));
+  static void Start(const net::any_io_executor& io, Handler handler, Begin& begin,
+                    std::shared_ptr<void> delay) {
+    const auto operation =
+        std::make_shared<AsioOperation>(io, std::move(handler), std::move(delay));
     if constexpr (Cancels != Cancellation::kNever) Listen(operation, Cancels);
     const auto done = [operation](Result result) { operation->Complete(std::move(result)); };
     if constexpr (std::is_void_v<decltype(begin(done))>) {
@@ -78,11 +81,13 @@ class BELFRY_ASIO_KIND AsioOperation {
   struct Waiter {
     using HandlerExecutor = net::associated_executor_t<Handler, net::any_io_executor>;
 
-    Waiter(const net::any_io_executor& io, Handler given)
-        : io_work(io),
+    Waiter(const net::any_io_executor& io, Handler given, std::shared_ptr<void> delay)
+        : drain_delay(std::move(delay)),
+          io_work(io),
           handler_work(net::get_associated_executor(given, io)),
           handler(std::move(given)) {}
 
+    std::shared_ptr<void> drain_delay;
     net::executor_work_guard<net::any_io_executor> io_work;
     net::executor_work_guard<HandlerExecutor> handler_work;
     Handler handler;

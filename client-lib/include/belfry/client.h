@@ -26,6 +26,7 @@
 #include "belfry/export.h"
 #include "belfry/fetch.h"
 #include "belfry/hold.h"
+#include "belfry/lazy_coroutine.h"
 #include "belfry/login.h"
 #include "belfry/message.h"
 #include "belfry/mirror.h"
@@ -280,6 +281,28 @@ class BELFRY_API Client {
 
   // The counters as they are now.
   ClientStats stats() const;
+
+  // A coroutine cannot be a handler, because nothing would await it. Use asio::co_spawn in a handler.
+  template <detail::LazyCoroutine<const Message&> Coroutine>
+  Subscription Subscribe(TopicFilter, Coroutine, SubscribeOptions = {},
+                         std::function<void()> = {}) = delete;
+  // A coroutine cannot be a handler.
+  template <detail::LazyCoroutine<const Message&> Coroutine>
+  Subscription SubscribeToKeys(std::string_view, std::vector<std::string>, Coroutine,
+                               SubscribeOptions = {}, std::function<void()> = {}) = delete;
+  // A coroutine cannot be a handler: its messages would be acknowledged although it never ran.
+  template <detail::LazyCoroutine<const Message&> Coroutine>
+  Worker Work(std::string_view, std::string_view, Coroutine, WorkOptions = {}) = delete;
+  // A coroutine cannot be a handler.
+  template <detail::LazyCoroutine<const Message&, bool> Coroutine>
+  belfry::Mirror Mirror(TopicFilter, Coroutine, const MirrorOptions& = {}) = delete;
+  // A coroutine cannot be a handler.
+  template <detail::LazyCoroutine<MemberEvent, const Message&> Coroutine>
+  belfry::Mirror Presence(TopicFilter, Coroutine, const MirrorOptions& = {}) = delete;
+  // A coroutine cannot be a callback of a lease.
+  template <class OnHeld, class OnLost>
+    requires detail::LazyCoroutine<OnHeld, uint64_t> || detail::LazyCoroutine<OnLost, const Error&>
+  Hold Acquire(std::string_view, std::string_view, OnHeld, OnLost, HoldOptions = {}) = delete;
 
  private:
   friend class DirectCalls;

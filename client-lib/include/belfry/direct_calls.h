@@ -49,6 +49,10 @@ class BELFRY_API DirectCalls {
   // Reads the history of a topic, like Client::FetchAsync.
   CancelFunction Fetch(std::string_view topic, const FetchOptions& options,
                        std::function<void(History)> done) const;
+  // Makes DirectCalls::Drain wait until the returned token is destroyed. Keep one from the start of
+  // an operation until its result has been handled, so that the handler can still start the next
+  // one.
+  [[nodiscard]] std::shared_ptr<void> DelayDrain() const;
   // Runs Client::Drain on a new thread. If no thread can be started, closes the client and passes
   // false to `done`.
   void Drain(std::chrono::milliseconds timeout, HandOver hand_over,

@@ -49,6 +49,51 @@ asio::awaitable<void> Await(belfry::AsioClient broker) {
   Check(replies.ok() && replies.messages[0].payload() == "ping", "request");
 }
 
+template <class Result>
+concept WorksWith = requires(belfry::Client& client, Result (*handler)(const belfry::Message&)) {
+  client.Work("group", "jobs", handler, {.concurrency = 2});
+};
+template <class Result>
+concept SubscribesWith = requires(belfry::Client& client, Result (*on)(const belfry::Message&)) {
+  client.Subscribe(belfry::Literal("news"), on);
+};
+template <class Result>
+concept AcquiresWith = requires(belfry::Client& client, Result (*on_lost)(const belfry::Error&)) {
+  client.Acquire("rooms.1", "owner", nullptr, on_lost);
+};
+using Coroutine = asio::awaitable<void>;
+static_assert(WorksWith<bool> && SubscribesWith<bool> && AcquiresWith<bool>);
+static_assert(!WorksWith<Coroutine> && !SubscribesWith<Coroutine> && !AcquiresWith<Coroutine>);
+
+asio::awaitable<void> Save(belfry::AsioClient broker, std::string key) {
+  for (int step = 0; step < 20; ++step) co_await broker.AsyncGet("rooms.3", key, use_awaitable);
+  const auto saved = co_await broker.AsyncPut("rooms.3", key, "saved", use_awaitable);
+  Check(saved.ok(), "a drain waits for a coroutine's operations");
+}
+
+// One coroutine runs when the drain begins, and on_lost spawns another.
+void DrainWhileSaving(const char* address, belfry::Client& reader) {
+  asio::io_context io;
+  auto work = asio::make_work_guard(io);
+  const auto client = belfry::Client::Create(
+      {.endpoints = {address}, .executor = belfry::MakeAsioExecutor(io.get_executor())});
+  const belfry::AsioClient broker(*client, io.get_executor());
+  const auto on_held = [&](uint64_t /*fencing_token*/) {
+    asio::co_spawn(io, Save(broker, "before"), asio::detached);
+    broker.AsyncDrain(60s, [&](bool drained) {
+      Check(drained, "a drain with coroutines");
+      work.reset();
+    });
+  };
+  const auto on_lost = [&](const belfry::Error& /*why*/) {
+    Check(reader.Get("rooms.3", "before").has_value(), "the lease outlasts the first save");
+    asio::co_spawn(io, Save(broker, "after"), asio::detached);
+  };
+  const belfry::Hold lease = client->Acquire("rooms.3", "owner", on_held, on_lost);
+  io.run();
+  Check(reader.Get("rooms.3", "after").has_value(), "the save of on_lost");
+}
+
 #ifndef WITH_BOOST
 asio::awaitable<void> Race(belfry::AsioClient broker) {
   using asio::experimental::awaitable_operators::operator||;
@@ -107,6 +152,7 @@ int main(int argc, char** argv) {
 #ifndef WITH_BOOST
   Cancel(broker, io);
 #endif
+  DrainWhileSaving(argv[1], *client);
 
   broker.AsyncDrain(60s, [](bool drained) { Check(drained, "drain"); });
   io.restart();
