@@ -67,6 +67,8 @@ class IdleTopic : public testing::TestWithParam<ReplayKind> {
     }
     node_.broker().SendAppends(0, kProducer);
     listener_.WaitFor(first + count);
+    // A new log in memory is queued until the next pass has seen that it is not empty.
+    memory_.Trim({});
     // What told the listener is freed then.
     std::latch idle(1);
     workers_->Post([&idle] { idle.count_down(); });
