@@ -146,6 +146,6 @@ export class Site extends Stage {
     control.writeUInt32LE(2 ** 31, times);
     control.writeUInt32LE(ms, delay);
     writeFileSync(join(this.folder, 'disk-faults'), control);
-    return { LD_PRELOAD: join(bin, 'libbelfry_disk_fault_shim.so'), BELFRY_DISK_FAULTS: 'disk-faults' };
+    return { LD_PRELOAD: join(bin, 'libbelfry_disk_fault_shim.so'), BELFRY_DISK_FAULTS: 'disk-faults', ASAN_OPTIONS: 'verify_asan_link_order=0' };
   }
 }
