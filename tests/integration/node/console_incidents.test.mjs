@@ -19,9 +19,15 @@ async function client(node, name) {
   return clients.at(-1);
 }
 
-async function search(text, result = text) {
+async function typeInOverview(text) {
   await follow(page, "Overview");
+  // A new page takes the focus when it is drawn, which would cancel the search.
+  await see(page, "a[aria-current=page]", "Overview");
   await page.getByRole("searchbox").fill(text);
+}
+
+async function search(text, result = text) {
+  await typeInOverview(text);
   // The results for clients have a link with the same text, and may load first.
   await follow(page.locator("#topics .results"), result);
 }
@@ -66,8 +72,7 @@ test("a client gets no messages", async () => {
 
 test("a client has left", async () => {
   await (await client(b, "web-9")).close();
-  await follow(page, "Overview");
-  await page.getByRole("searchbox").fill("web-9");
+  await typeInOverview("web-9");
   await follow(page.locator("#clients"), "web-9");
   await page.getByLabel("Topic").fill("chat.eu");
   await press(page, "Ask");
