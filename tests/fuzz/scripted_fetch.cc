@@ -23,7 +23,7 @@ class ScriptedCall final : public FetchCall {
     if (how < 32) return {};
     if (how < 48) return {std::nullopt, Error{Error::kConnectionLost, "broke", true, 0}, false};
     if (how < 56) return {std::nullopt, Error{Error::kNoReplay, "no log", false, 0}, true};
-    return Batch(how < 64 ? source_.Bytes(source_.Below(32)) : Messages(how % 8));
+    return Batch(how < 64 ? RandomBytes() : Messages(how % 8));
   }
   void Cancel() override { cancelled_ = true; }
 
@@ -32,6 +32,13 @@ class ScriptedCall final : public FetchCall {
     auto owner = std::make_shared<std::string>(std::move(bytes));
     const std::string_view view = *owner;
     return {client::FrameBytes{std::move(owner), view}, Error(), false};
+  }
+  std::string RandomBytes() {
+    std::string bytes = source_.Bytes(source_.Below(32));
+    // The answer to a count replaces the number of messages, and a fetch never gets one.
+    v1::MessageBatch batch;
+    if (batch.ParseFromString(bytes) && batch.has_values()) bytes.clear();
+    return bytes;
   }
   std::string Messages(uint32_t count) {
     v1::MessageBatch batch;

@@ -301,13 +301,18 @@ TEST_F(ClientEnding, AMirrorTellsOfItsBeginningAndEnd) {
   EXPECT_FALSE(room.WaitUntilComplete(kAmple));
 }
 
+// Not inlined, because AddressSanitizer leaves the locals of a cancelled frame poisoned.
+[[gnu::noinline]] void PublishTwice(Client& client) {
+  client.PublishAndWait("load", "1");
+  client.Publish("load", "2", {}, nullptr);
+}
+
 TEST_F(ClientEnding, ACancelledThreadLeavesTheClientWorking) {
   const auto client = Connected();
   for (int round = 0; round < 5; ++round) {
     const auto publish = [](void* given) -> void* {
       pthread_cancel(pthread_self());
-      static_cast<Client*>(given)->PublishAndWait("load", "1");
-      static_cast<Client*>(given)->Publish("load", "2", {}, nullptr);
+      PublishTwice(*static_cast<Client*>(given));
       pthread_testcancel();
       return nullptr;
     };
