@@ -2,6 +2,8 @@
 //
 // Implementation details of client.h: recognizes a handler that returns a coroutine such as
 // asio::awaitable, which starts only when it is awaited. A std::function would discard it unrun.
+//
+// Threads: no state.
 #pragma once
 
 #include <type_traits>
