@@ -228,11 +228,16 @@ class Script {
     client::ServerFrameHead head;
     v1::Welcome welcome;
     v1::PublishResults results;
+    v1::TopicAttached attached;
     if (client::ReadServerFrameHead(bytes, &head)) {
       if (head.numbered()) broker_.OnNumbered();
       if (head.kind == client::ServerFrameKind::kPublished &&
           client::ParseBody(head.body, &results)) {
         broker_.OnResults(results);
+      }
+      if (head.kind == client::ServerFrameKind::kAttached &&
+          client::ParseBody(head.body, &attached) && attached.verdict() == v1::VERDICT_RESUMED) {
+        broker_.OnResumed();
       }
       welcomes = head.kind == client::ServerFrameKind::kWelcome &&
                  client::ParseBody(head.body, &welcome) && !at->cancelled() && !at->welcomed() &&

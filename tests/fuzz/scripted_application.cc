@@ -127,7 +127,7 @@ void ScriptedApplication::OnAttached(Seen& seen, const TopicAttached& attached) 
 void ScriptedApplication::OnPosition(Seen& seen, std::string_view topic, const Position& position) {
   ++told_.messages;
   const auto next = seen.next.try_emplace(std::string(topic), position).first;
-  Check(next->second == position, "an offset twice, or a silent hole");
+  Check(next->second == position || broker_.may_have_moved(), "an offset twice, or a silent hole");
   next->second = {position.epoch, position.offset + 1};
 }
 

@@ -40,6 +40,10 @@ class StrictBroker {
   // All that it says of topics is the teller's.
   bool truthful() const { return truthful_; }
   void set_truthful(bool truthful) { truthful_ = truthful; }
+  // The library hides its own resumes from the application, so a broker that lies can move a
+  // subscription to another offset unseen.
+  void OnResumed() { may_have_moved_ = !truthful_; }
+  bool may_have_moved() const { return may_have_moved_; }
 
   std::string_view producer_id() const { return producer_id_; }
   uint64_t last_sequence() const { return last_sequence_; }
@@ -63,6 +67,7 @@ class StrictBroker {
 
   ReplayTeller& replay_;
   bool truthful_ = false;
+  bool may_have_moved_ = false;
   std::string wrong_;
   std::string producer_id_;
   uint64_t last_sequence_ = 0;
