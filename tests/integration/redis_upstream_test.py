@@ -6,7 +6,6 @@ import http.server
 import json
 import signal
 import socket
-import socketserver
 import subprocess
 import threading
 import unittest
@@ -16,37 +15,10 @@ import redis
 from logins import table
 from processes import BIN, PATIENCE, eventually
 from redis_case import RedisCase, start_redis
+from tcp_proxy import TcpProxy
 
 
 PARTS = 30  # of a value that is larger than a broker may hold
-
-
-class Front(socketserver.ThreadingTCPServer):
-    """An address that leads to one Redis or another. What is connected stays where it is, as with managed ones."""
-    daemon_threads = True
-
-    def __init__(self, port):
-        super().__init__(("127.0.0.1", 0), Relay)
-        self.to = port
-
-
-class Relay(socketserver.BaseRequestHandler):
-    def handle(self):
-        with socket.create_connection(("127.0.0.1", self.server.to), PATIENCE) as redis_end:
-            redis_end.settimeout(None)
-            back = threading.Thread(target=self.copy, args=(redis_end, self.request), daemon=True)
-            back.start()
-            self.copy(self.request, redis_end)
-            back.join()
-
-    @staticmethod
-    def copy(source, target):
-        try:
-            while part := source.recv(1 << 16):
-                target.sendall(part)
-            target.shutdown(socket.SHUT_WR)
-        except OSError:
-            pass  # one end is gone
 
 
 class Pages(http.server.BaseHTTPRequestHandler):
@@ -288,9 +260,7 @@ class RedisUpstream(RedisCase):
 
     def test_the_relay_follows_an_ip_address_to_another_server(self):
         _, new = start_redis(self.stage)
-        with Front(self.port) as front, redis.Redis(port=new) as second:
-            threading.Thread(target=front.serve_forever, daemon=True).start()
-            self.addCleanup(front.shutdown)
+        with TcpProxy(self.port) as front, redis.Redis(port=new) as second:
             ports = RedisCase.start(self, "a", f"redis.upstream=127.0.0.1:{front.server_address[1]}")
             eventually("it relays", lambda: self.relays(ports))
             eventually("the node knows its primary", lambda: "cmdstat_role" in self.direct().info("commandstats"))
@@ -348,9 +318,7 @@ class RedisUpstream(RedisCase):
     def test_everything_follows_a_redis_that_fails_over(self):
         keeps = ("--notify-keyspace-events", "Ex", "--repl-diskless-sync-delay", "0")
         (_, old), (_, new) = start_redis(self.stage, *keeps), start_redis(self.stage, *keeps)
-        with Front(old) as front:
-            threading.Thread(target=front.serve_forever, daemon=True).start()
-            self.addCleanup(front.shutdown)
+        with TcpProxy(old) as front:
             ports = RedisCase.start(self, "a", f"redis.upstream=127.0.0.1:{front.server_address[1]}")
             eventually("it relays", lambda: self.relays(ports))
             listener, client = self.subscriber(ports, "__keyevent@0__:expired"), self.client(ports)

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """belfry restore --topic: deleted topics come back into a running broker or cluster, once."""
+import contextlib
 import shutil
 import signal
 import unittest
@@ -9,12 +10,13 @@ from command_case import CommandCase
 from keepers_case import KeepersCase
 from pages import bad_days
 from processes import eventually
+from tcp_proxy import TcpProxy
 
 
 class RestoredTopics(CommandCase):
     def setUp(self):
         super().setUp()
-        self.start_broker(config=self.stage.keep_topics("log.>"))
+        self.port = self.start_broker(config=self.stage.keep_topics("log.>"))
         self.backup = self.stage.folder / "backup"
 
     def publish(self, topic, *payloads):
@@ -29,6 +31,17 @@ class RestoredTopics(CommandCase):
     def restore(self, topic, *words):
         lines = self.json_lines(self.ok("restore", str(self.backup), "--topic", topic, "--json", *words))
         return {line["topic"]: (line["messages"], line["present"]) for line in lines}
+
+    @contextlib.contextmanager
+    def paused_restore(self, topic):
+        """Yields a restore whose first MB has reached the broker. The rest follows, and it ends, after the block."""
+        with TcpProxy(self.port, pause_after=1_000_000) as proxy:
+            restoring = self.stage.run("belfry", "restore", self.backup, "--topic", topic, "--timeout", "1m",
+                                       "--server", f"127.0.0.1:{proxy.server_address[1]}", env=self.environment)
+            eventually("some are back", lambda: self.json_of("topic", "show", topic)["head"])
+            yield restoring
+            proxy.resumed.set()
+            restoring.wait()
 
     def messages(self, topic):
         return [line for line in self.json_lines(self.ok("fetch", topic, "--json")) if line["type"] == "message"]
@@ -75,18 +88,17 @@ class RestoredTopics(CommandCase):
         self.assertEqual(self.payloads("log.a"), ["new", "one", "two"])
 
     def test_it_continues_after_an_interruption(self):
-        count = 200_000
+        count = 50_000
         self.publish("log.a", *(str(number) for number in range(count)))
         self.save()
         self.delete("log.a")
-        restoring = self.stage.run("belfry", "restore", self.backup, "--topic", "log.a", env=self.environment)
-        eventually("some are back", lambda: self.json_of("topic", "show", "log.a")["head"])
-        restoring.send_signal(signal.SIGINT)
-        self.assertEqual(restoring.wait(), 1)
+        with self.paused_restore("log.a") as restoring:
+            restoring.send_signal(signal.SIGINT)
+        self.assertEqual(restoring.returncode, 1)
         self.assertEqual([path.name for path in self.stage.folder.glob("backup*")], ["backup"])
         (published, present), = self.restore("log.a").values()
         self.assertEqual(published + present, count)
-        self.assertGreater(present, 0)
+        self.assertGreater(min(published, present), 0)
         self.assertEqual(self.payloads("log.a"), [str(number) for number in range(count)])
 
     def test_what_was_restored_and_saved_again_is_the_same_log(self):
@@ -182,17 +194,14 @@ class RestoredTopics(CommandCase):
 
     def test_a_key_that_is_deleted_during_the_restore_stays_deleted(self):
         self.ok("topic", "set", "log.>", "--keys", "10")
-        self.ok("pub", "log.a", "--lines", "--key", "busy", "--ack", "stored", stdin=b"x\n" * 900)
+        self.ok("pub", "log.a", "--lines", "--key", "busy", "--ack", "stored", stdin=(b"x" * 2000 + b"\n") * 900)
         self.ok("put", "log.a", "ann", "admin")
         self.save()
         self.delete("log.a")
-        restoring = self.stage.run("belfry", "restore", self.backup, "--topic", "log.a", env=self.environment)
-        eventually("some are back", lambda: self.json_of("topic", "show", "log.a")["head"])
-        restoring.send_signal(signal.SIGSTOP)
-        self.ok("pub", "log.a", "", "--key", "ann", "--ack", "stored")
-        restoring.send_signal(signal.SIGCONT)
-        self.assertEqual(restoring.wait(), 0)
-        self.assertEqual(self.entries("log.a"), {"busy": "x"})
+        with self.paused_restore("log.a") as restoring:
+            self.ok("pub", "log.a", "", "--key", "ann", "--ack", "stored")
+        self.assertEqual(restoring.returncode, 0)
+        self.assertEqual(self.entries("log.a"), {"busy": "x" * 2000})
 
     def test_forwarded_headers_of_a_restored_message_make_a_new_message(self):
         for topic in ("log.a", "log.b"):
