@@ -164,6 +164,7 @@ void ScriptedApplication::Unsubscribe() {
   const size_t which = source_.Below(subscriptions_.size());
   Held held = std::move(subscriptions_[which]);
   subscriptions_.erase(subscriptions_.begin() + static_cast<std::ptrdiff_t>(which));
+  if (closed_) ++ended_in_drain_;
   held.subscription.Unsubscribe();
   held.seen->ended = true;
 }
@@ -249,7 +250,8 @@ void ScriptedApplication::Look() {
         "more outcomes than publishes");
   Check(stats.publish_in_flight_bytes <= kPublishBytesMax + kLargestPublish,
         "bytes without a bound");
-  Check(stats.subscriptions <= subscriptions_.size() + subscribing_, "subscriptions that are gone");
+  Check(stats.subscriptions <= subscriptions_.size() + subscribing_ + ended_in_drain_,
+        "subscriptions that are gone");
   Check(stats.broker_subscriptions <= stats.subscriptions, "broker subscriptions");
   Check(core_->state() != State::kConnected || stats.connects > 0, "connected by nobody");
   for (Held& held : subscriptions_) {

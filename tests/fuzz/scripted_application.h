@@ -97,6 +97,8 @@ class ScriptedApplication {
   std::vector<Held> subscriptions_;
   // Calls of Subscribe under way.
   size_t subscribing_ = 0;
+  // A client that drains counts the subscriptions that it has stopped until it is closed.
+  size_t ended_in_drain_ = 0;
   std::vector<std::unique_ptr<Publication>> publications_;
   int callback_actions_ = 0;
   bool closed_ = false;
