@@ -93,8 +93,9 @@ const PublisherLedger::WatchedTopic& PublisherLedger::Watch(std::string_view top
     watched_.erase(
         std::ranges::min_element(watched_, {}, [](const auto& one) { return one.second.until; }));
   }
-  WatchedTopic& watched =
-      watched_.try_emplace(std::string(topic), WatchedTopic{.began = now}).first->second;
+  const auto [place, is_new] = watched_.try_emplace(std::string(topic));
+  WatchedTopic& watched = place->second;
+  if (is_new) watched.began = now;
   watched.until = now + kWatchedFor;
   return watched;
 }
