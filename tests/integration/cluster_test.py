@@ -41,7 +41,7 @@ class Node:
 class ClusterCase(CommandCase):
     def start(self, name, *seeds, sets=(), file=None, ports=None, config=None):
         """`file`: the name of its log and ports, if another node has the same. `ports`: of its life before."""
-        ports = ports or {"grpc": 0, "peer": 0, "http": 0}
+        ports = ports or {key: self.stage.hold_port() for key in ("grpc", "peer", "http")}
         words = ["--config", config] if config else []
         for each in (f"node.id={name}", *(f"listen.{key}=127.0.0.1:{ports[key]}" for key in ("grpc", "peer", "http")),
                      f"cluster.seeds={','.join(seeds)}", "cluster.join_timeout=30s", *sets):
