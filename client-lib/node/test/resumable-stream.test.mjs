@@ -217,6 +217,7 @@ test('finished streams leave no entries, subscriptions or timers, and a probe le
   const own = await stage.broker({ name: 'own', data: 'own' });
   const program = stage.program(`
     import { createResumableStreamContext } from 'belfry/resumable-stream';
+    import { streamOf } from '${new URL('sources.mjs', import.meta.url)}';
     import { connect } from 'belfry';
     const client = await connect(process.argv[1]);
     const streams = createResumableStreamContext({ client, keyPrefix: 'state' });
