@@ -207,7 +207,7 @@ test('a source that is faster than the broker waits for it', async () => {
   await one.createNewResumableStream(id, () => streamOf(chunks));
   let text = '';
   for await (const piece of await other.readStream(id)) {
-    assert.ok(piece.isWellFormed());
+    assert.doesNotMatch(piece, /\p{Surrogate}/u);
     text += piece;
   }
   assert.ok(text === chunks.join(''));
