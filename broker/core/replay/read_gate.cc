@@ -10,7 +10,8 @@ namespace {
 
 size_t ExpectedMaxOf(const Node& node) {
   if (node.memory.limit() == 0) return SIZE_MAX;
-  return std::max<size_t>(node.memory.guaranteed() / node.interest.reactors(), 1 << 20);
+  // An answer is in memory twice: as it was read, and encoded for its connection.
+  return std::max<size_t>(node.memory.guaranteed() / 2 / node.interest.reactors(), 1 << 20);
 }
 
 size_t AverageMessageOf(const ReplayTopic& topic) {

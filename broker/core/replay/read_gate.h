@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Bounds the memory of a reactor's reads from logs. A read brings at least one message, however
-// large, so readers take turns once the expected answers reach an eighth of the node's limit.
+// large, so readers take turns once the expected answers reach a sixteenth of the node's limit.
 //
 // Threads: Confined to its reactor. Units: bytes.
 #pragma once
@@ -43,7 +43,7 @@ class ReadGate {
 
  private:
   bool HasRoom() const {
-    return expected_ < expected_max_ && !(is_throttled_ && read_since_tick_ >= expected_max_ / 4);
+    return expected_ < expected_max_ && !(is_throttled_ && read_since_tick_ >= expected_max_ / 2);
   }
 
   const BrokerContext& context_;

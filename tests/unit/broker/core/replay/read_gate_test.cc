@@ -16,11 +16,11 @@ namespace {
 // Several readers of one message that fills half of the gate.
 class ReadGateTest : public testing::Test {
  protected:
-  static constexpr size_t kLimit = 8 << 20;
+  static constexpr size_t kLimit = 16 << 20;
   static constexpr size_t kReaders = 10;
 
   ReadGateTest() {
-    const std::string payload(kLimit / 16, 'x');
+    const std::string payload(kLimit / 32, 'x');
     node_.broker().Publish(test::Message("log.a", payload), Publisher::Trusted());
     node_.broker().SendAppends(0, "");
     node_.Settle();
