@@ -359,7 +359,10 @@ class HostCluster {
       for (int step = 0; step < kRoundSteps && goes_on(); ++step) {
         // Leaders are balanced for a while after the last fault.
         if (fails || HasNewLeaders()) rooms_.history().OnCommitsLost(PublishHistory::InMemory);
-        if (fails && random_.OneIn(80)) Kill(AnyId());
+        if (fails && random_.OneIn(80)) {
+          Kill(AnyId());
+          rooms_.history().OnStoreAbsent();
+        }
         if (fails && random_.OneIn(60)) Repair();
         rooms_.Step();
         Tick();

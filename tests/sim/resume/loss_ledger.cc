@@ -90,6 +90,7 @@ void PublishHistory::BeginRound() {
   Note("a round begins");
   round_begin_ = messages_.size();
   lost_in_round_.clear();
+  had_absent_store_ = false;
 }
 
 // ---- what a reader has got
@@ -143,6 +144,11 @@ bool LossLedger::IsExplained(const core::Gap& gap) const {
     const bool may_be_forgotten = history_.SettingsOf(message.topic).replay == ReplayKind::kMemory;
     const bool may_be_told = is_recent || awaits_checkpoint_ || !gap.topics.empty();
     if (may_be_forgotten && returned_at_ && may_be_told) return true;
+    // A store that the checkpoint lacks cannot tell which of its forgotten topics the reader had.
+    if (history_.had_absent_store() && reader_.filter.kind == FilterKind::kWildcard &&
+        gap.cause == core::GapCause::kRetention && gap.topics.empty()) {
+      return true;
+    }
   }
   return false;
 }

@@ -67,11 +67,14 @@ class PublishHistory {
   size_t round_begin() const { return round_begin_; }
   // A store of this topic may have lost commits: in this round, or in any.
   bool LostCommits(const std::string& topic, bool ever) const;
+  // A checkpoint of this round may lack a store from which topics have moved away.
+  bool had_absent_store() const { return had_absent_store_; }
 
   // Returns the message's number, which is also its payload.
   size_t OnPublished(const std::string& topic);
   void OnAcknowledged(size_t number, const core::Position& position);
   void OnCommitsLost(const Affects& affects);
+  void OnStoreAbsent() { had_absent_store_ = true; }
   // In this round these topics may give gaps and get new epochs, although they lose nothing.
   void Excuse(const Affects& affects);
   void BeginRound();
@@ -86,6 +89,7 @@ class PublishHistory {
   size_t round_begin_ = 0;
   std::set<std::string> lost_in_round_;
   std::set<std::string> lost_ever_;
+  bool had_absent_store_ = false;
   std::set<std::tuple<std::string, core::Epoch, core::Offset>> positions_;
   // Of persistent topics, since their stores last lost commits.
   std::map<std::string, core::Epoch> epochs_;
