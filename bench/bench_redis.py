@@ -52,12 +52,12 @@ def connect(server):
 def ask(connection, *lines):
     """Sends them together, and waits until as many answers begin as there are lines."""
     connection.sendall("".join(f"{line}\r\n" for line in lines).encode())
-    answers = 0
-    while answers < len(lines):
+    answers = b""
+    while answers.count(b"+PONG\r\n") + answers.count(b"subscribe\r\n") < len(lines):
         got = connection.recv(1 << 20)
         if not got:
             raise Trouble("a server closed the connection before it replied")
-        answers += got.count(b"+PONG\r\n") + got.count(b"subscribe\r\n")
+        answers += got
 
 
 class RedisBench(ComparisonAndMore):

@@ -20,6 +20,7 @@ import bench as bench_main  # noqa: E402
 import bench_comparison  # noqa: E402
 import bench_idle  # noqa: E402
 import bench_peers  # noqa: E402
+import bench_redis  # noqa: E402
 import bench_report  # noqa: E402
 import bench_revision  # noqa: E402
 import bench_servers  # noqa: E402
@@ -241,6 +242,12 @@ def result(rate, cpu=1.0, lost=0, p50=100.0):
 
 
 class RedisDoor(unittest.TestCase):
+    def test_a_reply_may_arrive_in_two_reads(self):
+        connection = mock.Mock()
+        connection.recv.side_effect = [b"+PONG\r\n+PO", b"NG\r\n", b""]
+        bench_redis.ask(connection, "PING", "PING")
+        self.assertEqual(connection.recv.call_count, 2)
+
     def test_the_load_of_redis_itself(self):
         done = subprocess.run([*BENCH[:2], "redis", "redis-benchmark", *BENCH[2:], "--rounds", "1", "--seconds", "0.1",
                                "--json"], stdin=subprocess.DEVNULL, capture_output=True, text=True,
