@@ -58,7 +58,9 @@ class ClusterBench(ComparisonAndMore):
     labels = LABELS
     programs = PROGRAMS
     alone = ALONE
-    about = "; three nodes each"
+
+    def versions(self):
+        return "three nodes each"
 
     def load(self, system, nodes, listen, *words, size=PAYLOAD_BYTES):
         """One run's result. Publishers are on the first node, subscribers on those of `listen`, in turns."""

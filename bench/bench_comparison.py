@@ -109,6 +109,10 @@ class Comparison:
         form = bench_report.markdown if self.options.markdown else bench_report.aligned
         return form(*bench_report.table(measured, list(self.labels), self.labels, self.each_peer))
 
+    def out_summaries(self, scenario: Scenario, results: bench_report.Results) -> None:
+        for line in bench_report.summaries(scenario, results, list(self.labels)) if self.options.json else ():
+            print(line, flush=True)
+
     def versions(self) -> str:
         """Of what was compared."""
         raise NotImplementedError
@@ -119,8 +123,7 @@ class Comparison:
         measured = []
         for name in self.options.names:
             measured.append((self.scenarios[name], self.measure(self.scenarios[name])))
-            for line in bench_report.summaries(*measured[-1], list(self.labels)) if self.options.json else ():
-                print(line, flush=True)
+            self.out_summaries(*measured[-1])
         if not self.options.json:
             print(f"{title}.\n\n{self.table(measured)}")
 
@@ -128,7 +131,6 @@ class Comparison:
 class ComparisonAndMore(Comparison):
     """Also measures what has no table: `alone` names methods, which return lines of text."""
     alone: Collection[str]
-    about = ""  # follows the title
 
     def __init__(self, options: Any, servers: Servers, folder: pathlib.Path) -> None:
         super().__init__(options, servers, folder)
@@ -138,7 +140,7 @@ class ComparisonAndMore(Comparison):
         raise NotImplementedError
 
     def go(self) -> None:
-        title = self.title([*self.scenarios, *self.alone]) + self.about
+        title = f"{self.title([*self.scenarios, *self.alone])}; {self.versions()}"
         self.out_machine(title)
         wanted = [self.scenarios[name] for name in self.options.names if name in self.scenarios]
         if wanted:

@@ -70,8 +70,10 @@ class RedisBench(ComparisonAndMore):
 
     def __init__(self, options, servers, folder):
         super().__init__(options, servers, folder)
-        self.about = f"; {peer_versions()}"
         self.counts = Counts(options.seconds)
+
+    def versions(self):
+        return peer_versions()
 
     def start(self):
         return {"belfry": self.servers.belfry_as_redis(self.options.bin),

@@ -126,11 +126,13 @@ class RegionsBench(ComparisonAndMore):
 
     def __init__(self, options: Any, servers: Servers, folder: pathlib.Path) -> None:
         super().__init__(options, servers, folder)
-        self.about = (f"; {' + '.join(map(str, NODES.values()))} nodes, {ROUND_TRIP_MS} ms round trip; "
-                      f"belfryd {server_version('belfry', options.bin)}, "
-                      f"nats-server {server_version('nats', options.bin)}")
         self.cleanup = contextlib.ExitStack()
         self.worlds: dict[str, World] = {}
+
+    def versions(self) -> str:
+        return (f"{' + '.join(map(str, NODES.values()))} nodes, {ROUND_TRIP_MS} ms round trip; "
+                f"belfryd {server_version('belfry', self.options.bin)}, "
+                f"nats-server {server_version('nats', self.options.bin)}")
 
     def go(self) -> None:
         with self.cleanup:
