@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <future>
 #include <iterator>
-#include <random>
 #include <string>
 #include <utility>
 
@@ -20,6 +19,7 @@
 #include "client-lib/src/time_slice.h"
 #include "common/topic/topic.h"
 #include "common/no_cancellation.h"
+#include "common/random_id.h"
 
 namespace belfry::client {
 namespace {
@@ -48,7 +48,7 @@ SessionSettings SettingsOf(const ClientOptions& options, const Clock& clock) {
                       ToDuration(options.reconnect_backoff_max)};
   settings.publish_bytes_max = options.publish_in_flight_bytes_max;
   settings.observer = options.observer;
-  settings.seed = std::random_device{}();
+  settings.seed = RandomId();
   return settings;
 }
 

@@ -1,17 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client-lib/src/client_identity.h"
 
+#include <sys/random.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <random>
+#include <cerrno>
+
+#include "common/check.h"
 
 namespace belfry::client {
 
+// std::random_device is too slow for request IDs: it uses RDSEED, which takes 12 µs a call on some
+// processors.
 std::string RandomBytes(size_t count) {
-  std::random_device device;
   std::string bytes(count, '\0');
-  for (char& byte : bytes) byte = static_cast<char>(device());
+  for (size_t filled = 0; filled < count;) {
+    const ssize_t got = getrandom(&bytes[filled], count - filled, 0);
+    BELFRY_CHECK(got > 0 || errno == EINTR);
+    if (got > 0) filled += static_cast<size_t>(got);
+  }
   return bytes;
 }
 

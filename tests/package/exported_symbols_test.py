@@ -58,6 +58,13 @@ class ExportedSymbols(unittest.TestCase):
         self.assertIn("belfry_asio::detail::scheduler", listed)
         self.assertNotRegex(listed, r"\basio(::|_)")
 
+    def test_random_bytes_come_from_the_kernel(self):
+        """std::random_device stalls a request for milliseconds on processors with a slow RDSEED."""
+        imported = subprocess.run(["nm", "-D", "--undefined-only", "--demangle", LIBRARY], check=True,
+                                  capture_output=True, text=True).stdout
+        self.assertIn("getrandom", imported)
+        self.assertNotIn("random_device", imported)
+
     def test_all_of_the_interface_leaves(self):
         there = {top_name(symbol) for symbol in exported()}
         self.assertEqual(declared() - there, set(), "missing in client-lib/belfry_client.map")
