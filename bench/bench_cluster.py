@@ -10,7 +10,7 @@ import bench_ceiling
 import bench_copies
 import bench_refill
 import bench_report
-from bench_common import add_seconds, bench_parser, number, read_options
+from bench_common import add_seconds, bench_parser, number, read_options, server_version
 from bench_comparison import ComparisonAndMore, compare
 from bench_scenarios import FAST, PAYLOAD_BYTES, Scenario
 from programs import Program, answer_of
@@ -60,7 +60,8 @@ class ClusterBench(ComparisonAndMore):
     alone = ALONE
 
     def versions(self):
-        return "three nodes each"
+        versions = {system: server_version(system, self.options.bin) for system in ("belfry", "redis", "nats")}
+        return "three nodes each; " + ", ".join(f"{LABELS[system]} {each}" for system, each in versions.items())
 
     def load(self, system, nodes, listen, *words, size=PAYLOAD_BYTES):
         """One run's result. Publishers are on the first node, subscribers on those of `listen`, in turns."""

@@ -109,9 +109,15 @@ class Comparison:
         form = bench_report.markdown if self.options.markdown else bench_report.aligned
         return form(*bench_report.table(measured, list(self.labels), self.labels, self.each_peer))
 
-    def out_summaries(self, scenario: Scenario, results: bench_report.Results) -> None:
-        for line in bench_report.summaries(scenario, results, list(self.labels)) if self.options.json else ():
-            print(line, flush=True)
+    def measure_each(self, scenarios: Iterable[Scenario]) -> list[tuple[Scenario, bench_report.Results]]:
+        """With --json, prints the summaries of each scenario after its rounds."""
+        measured = []
+        for scenario in scenarios:
+            results = self.measure(scenario)
+            measured.append((scenario, results))
+            for line in bench_report.summaries(scenario, results, list(self.labels)) if self.options.json else ():
+                print(line, flush=True)
+        return measured
 
     def versions(self) -> str:
         """Of what was compared."""
@@ -120,10 +126,7 @@ class Comparison:
     def go(self) -> None:
         title = f"{self.title(self.scenarios)}; {self.versions()}"
         self.out_machine(title)
-        measured = []
-        for name in self.options.names:
-            measured.append((self.scenarios[name], self.measure(self.scenarios[name])))
-            self.out_summaries(*measured[-1])
+        measured = self.measure_each(self.scenarios[name] for name in self.options.names)
         if not self.options.json:
             print(f"{title}.\n\n{self.table(measured)}")
 
@@ -145,7 +148,7 @@ class ComparisonAndMore(Comparison):
         wanted = [self.scenarios[name] for name in self.options.names if name in self.scenarios]
         if wanted:
             self.found = self.start()
-        measured = [(scenario, self.measure(scenario)) for scenario in wanted]
+        measured = self.measure_each(wanted)
         lines = [line for name in self.options.names if name in self.alone for line in getattr(self, name)()]
         if self.options.json:
             return

@@ -9,7 +9,6 @@ from typing import Any
 import bench_restart
 from bench_common import ROOT, add_seconds, bench_parser, first_line, number, read_options, server_version
 from bench_comparison import ComparisonAndMore, compare
-from bench_report import Results
 from bench_scenarios import PAYLOAD_BYTES, Result, Scenario
 from bench_servers import find
 from programs import answer_of
@@ -79,11 +78,6 @@ class NodeBench(ComparisonAndMore):
                                    f"{scenario.name} with {LABELS[system]}")
         self.servers.check()
         return result
-
-    def measure(self, scenario: Scenario) -> Results:
-        results = super().measure(scenario)
-        self.out_summaries(scenario, results)
-        return results
 
     def rounds_of(self, scenario: Scenario) -> int:
         return 1 if scenario.name == "memory" else super().rounds_of(scenario)

@@ -15,7 +15,9 @@ from bench_regions import EVENT_RATES, LABELS  # noqa: E402
 @unittest.skipIf(regions_net.missing(), regions_net.missing())
 class Regions(BenchCase):
     def test_each_scenario_with_each_system(self) -> None:
-        machine, *found = self.measure("regions", "--loss-seconds", "1")
+        machine, *lines = self.measure("regions", "--loss-seconds", "1")
+        found = [each for each in lines if each["type"] != "summary"]
+        self.assertLess(len(found), len(lines), "no summary")
         self.assertRegex(machine["command"], r"3 \+ 3 \+ 1 nodes.*belfryd \d.*nats-server \d")
         self.assertEqual([(each["type"], each["system"]) for each in found],
                          [(kind, system) for kind in ("run", *["traffic"] * len(EVENT_RATES), "history", "loss")
