@@ -375,7 +375,7 @@ bool Dispatcher::CheckWorker(Worker& worker, Instant now) {
   for (auto next = open.begin(); next != open.end() && now - next->sent_at >= deadline();) {
     const auto task = next++;
     if (now < task->extended_until) continue;
-    // A single inventory may have crossed the delivery, but two show that it was lost.
+    // One inventory may cross the delivery. Two do only under overload, so it is taken as lost.
     if (task->unlisted_since && *task->unlisted_since < worker.inventory_at) {
       MakeReady(task);
       continue;
