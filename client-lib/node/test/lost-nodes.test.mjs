@@ -34,6 +34,9 @@ for (const [what, strike] of Object.entries({
     });
     const live = [];
     await client.subscribe('town.square', message => live.push(message.text()), { onGap: gap => live.push(gap.cause) });
+    // A transfer of leadership to a frozen node pauses the shard for longer than a resent publish waits.
+    await eventually('the balancer has made node a the leader', async () =>
+      JSON.parse(await belfry(nodes[0], 'topic', 'show', 'log.square', '--json')).leader === 'a');
     const outcomes = [];
     for (let number = 0; number < COUNT; number++) {
       outcomes.push(client.publish('log.square', String(number), { ack: 'stored', timeout: 60_000 }));

@@ -3,6 +3,7 @@
 conftest.py checks after each test that nothing is left behind."""
 import asyncio
 import itertools
+import json
 import logging
 
 import pytest
@@ -63,6 +64,9 @@ async def test_a_client_moves_to_another_node(stage, fault):
     log = await client.subscribe("log.a", start="earliest")
     lease = await client.acquire("state.jobs", "j", leave_after=60)
     await client.publish("log.a", "0", ack="replicated", timeout=60)
+    # A transfer of leadership to a frozen node pauses the shard for longer than a resent publish waits.
+    await eventually("the balancer has made node a the leader", lambda: json.loads(
+        command(nodes[0], "topic", "show", "log.a", "--json")).get("leader") == "a")
     results = [client.publish_nowait("log.a", number, ack="replicated", timeout=60) for number in range(1, 50)]
     if fault == "drained":
         await asyncio.to_thread(command, nodes[0], "node", "drain", "a")
