@@ -132,9 +132,10 @@ const recover = (rate, rehearsals) => async () => {
   const stop = recovers ? () => drain(servers, browsers) : () => stopAll(servers);
   await drain(servers, browsers);
   for (const server of servers) server.tell({ rate: rate / servers.length });
+  let failedBefore = 0;
   for (let round = 0; round < rehearsals; round++) {
     await browsers.ask('drop');
-    await browsers.ask('reconnect');
+    failedBefore += sockets - (await browsers.ask('reconnect')).recovered;
   }
   await stop();
   await browsers.ask('move');
@@ -145,7 +146,7 @@ const recover = (rate, rehearsals) => async () => {
   await sleep(100);
   victim.kill();
   const { ms, recovered } = await back;
-  if (recovers) return { ms, recovered, failed: sockets - recovered, ...await account(servers, browsers) };
+  if (recovers) return { ms, recovered, failed: failedBefore + sockets - recovered, ...await account(servers, browsers) };
   await endAll(servers, browsers);
   return { ms, recovered };
 };
