@@ -203,6 +203,8 @@ export class Call {
   end(error?: BelfryError): void {
     if (this.#over) return;
     this.#over = true;
+    // The status overtakes the messages that wait in a paused stream, and a broken connection drops them.
+    if (this.#status === 0 && this.#stream.readableLength > 0) this.#status = undefined;
     if (this.#shared) {
       this.#stream.close(http2.constants.NGHTTP2_CANCEL);
       // A stream that is paused would keep its unread data.

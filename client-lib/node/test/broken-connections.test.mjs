@@ -66,6 +66,22 @@ async function firstOf(client, topic) {
   for await (const message of client.fetch(topic)) return message.text();
 }
 
+test('a fetch goes on behind a break that drops unread messages after the broker has sent all', async () => {
+  const reader = await stage.connect(proxy);
+  const padding = ' '.repeat(500);
+  await Promise.all(numbers(5000).map(number => reader.publish('log.unread', number + padding, { ack: 'stored' })));
+  const read = [];
+  for await (const message of reader.fetch('log.unread')) {
+    if (read.push(Number(message.text())) > 1) continue;
+    // A later fetch on the same connection ends after the status of this one has arrived.
+    for await (const other of reader.fetch('log.unread')) void other;
+    proxy.cut();
+    // The client has then noticed the break.
+    await firstOf(reader, 'log.unread');
+  }
+  assert.deepEqual(read, numbers(5000));
+});
+
 test('fetches use one connection, and connect again if it has broken since the last one', async () => {
   const reader = await stage.connect(proxy);
   await reader.publish('log.short', 'one', { ack: 'stored' });
