@@ -50,37 +50,32 @@ test('publishes that were cut off on their way are stored once, in their order',
   assert.deepEqual(stored, numbers(5000));
 });
 
-test('a fetch goes on exactly behind a break', async () => {
+/** Fetches a log of several frames, calls `interrupt` with the client after `count` messages, and checks that all arrive. */
+async function assertFetchSurvives(topic, count, interrupt) {
   const reader = await stage.connect(proxy);
-  // Several frames of it.
   const padding = ' '.repeat(500);
-  await Promise.all(numbers(5000).map(number => reader.publish('log.fetched', number + padding, { ack: 'stored' })));
+  await Promise.all(numbers(5000).map(number => reader.publish(topic, number + padding, { ack: 'stored' })));
   const read = [];
-  for await (const message of reader.fetch('log.fetched')) {
-    if (read.push(Number(message.text())) === 1000) proxy.cut();
+  for await (const message of reader.fetch(topic)) {
+    if (read.push(Number(message.text())) === count) await interrupt(reader);
   }
   assert.deepEqual(read, numbers(5000));
-});
+}
 
 async function firstOf(client, topic) {
   for await (const message of client.fetch(topic)) return message.text();
 }
 
-test('a fetch goes on behind a break that drops unread messages after the broker has sent all', async () => {
-  const reader = await stage.connect(proxy);
-  const padding = ' '.repeat(500);
-  await Promise.all(numbers(5000).map(number => reader.publish('log.unread', number + padding, { ack: 'stored' })));
-  const read = [];
-  for await (const message of reader.fetch('log.unread')) {
-    if (read.push(Number(message.text())) > 1) continue;
+test('a fetch goes on exactly behind a break', () => assertFetchSurvives('log.fetched', 1000, () => proxy.cut()));
+
+test('a fetch goes on behind a break that drops unread messages after the broker has sent all', () =>
+  assertFetchSurvives('log.unread', 1, async reader => {
     // A later fetch on the same connection ends after the status of this one has arrived.
     for await (const other of reader.fetch('log.unread')) void other;
     proxy.cut();
     // The client has then noticed the break.
     await firstOf(reader, 'log.unread');
-  }
-  assert.deepEqual(read, numbers(5000));
-});
+  }));
 
 test('fetches use one connection, and connect again if it has broken since the last one', async () => {
   const reader = await stage.connect(proxy);
