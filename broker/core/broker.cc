@@ -39,6 +39,7 @@ void Broker::Tick() {
   sessions_.Tick();
   ingress_.Tick(now());
   replay_lanes_.Tick();
+  for (const auto& function : std::exchange(at_next_tick_, {})) function();
 }
 
 }  // namespace belfry::core

@@ -171,6 +171,7 @@ class Broker {
   std::optional<Instant> next_turn() const { return replay_lanes_.pace().next_wake(); }
   // About once a second: ages, heartbeats, the grace of parked sessions.
   void Tick();
+  void AtNextTick(std::function<void()> function) { at_next_tick_.push_back(std::move(function)); }
 
   // ---- news from the node (node_news.h)
 
@@ -225,6 +226,7 @@ class Broker {
   Ingress ingress_;
   ReplayLanes replay_lanes_;
   Sessions sessions_;
+  std::vector<std::function<void()>> at_next_tick_;
 };
 
 }  // namespace belfry::core

@@ -64,8 +64,19 @@ void History::LookUp(TakeLog take) {
 }
 
 void History::OnFailed(ErrorCode error, TakeLog take) {
-  if (error != ErrorCode::kOwnerAway || std::exchange(has_failed_, true)) return End(error);
-  LookUp(take);
+  if (error != ErrorCode::kOwnerAway) return End(error);
+  if (!failing_since_) {
+    failing_since_ = broker_.now();
+    return LookUp(take);
+  }
+  if (!AwaitsLog()) return End(error);
+  broker_.AtNextTick(AtHome([take](History& history) { history.LookUp(take); }));
+}
+
+bool History::AwaitsLog() const {
+  // The broker's own readers retry by themselves.
+  return request_.guard != nullptr && broker_.now() - *failing_since_ < kArrivalPatience &&
+         broker_.node().replay->Reaches(request_.topic);
 }
 
 void History::ContinueIn(const Ref<const ReplayTopic>& topic) {
@@ -206,7 +217,8 @@ void History::ReadOn() {
 
 void History::OnRead(const ReadAnswer& answer) {
   if (answer.error != ErrorCode::kNone) return OnFailed(answer.error, &History::ContinueIn);
-  reading_ = has_failed_ = false;
+  reading_ = false;
+  failing_since_.reset();
   if (reads_values()) {
     next_ = answer.through;
     if (answer.chunk) TakeValues(*answer.chunk, answer.offsets);

@@ -92,9 +92,11 @@ class History {
   using TakeLog = void (History::*)(const Ref<const ReplayTopic>& topic);
 
   void LookUp(TakeLog take);
-  // A log that has moved refuses with kOwnerAway, so it is looked up once more before the history
-  // ends with that error.
+  // A log that has moved refuses with kOwnerAway, so it is looked up once more at once, and then
+  // at each tick while AwaitsLog holds.
   void OnFailed(ErrorCode error, TakeLog take);
+  // True while a client's read may wait for a log that is still arriving at a reachable node.
+  bool AwaitsLog() const;
   void BeginIn(const Ref<const ReplayTopic>& topic);
   void ContinueIn(const Ref<const ReplayTopic>& topic);
   void BeginAtLastMatching();
@@ -145,8 +147,8 @@ class History {
   uint64_t messages_left_ = 0;
   uint64_t bytes_left_ = 0;
   bool reading_ = true;
-  // True if a read or lookup has failed since the last successful read.
-  bool has_failed_ = false;
+  // The time of the first failed read or lookup since the last successful read.
+  std::optional<Instant> failing_since_;
   bool ended_ = false;
   // Late answers of the log hold a weak pointer to this, to detect that the object is gone.
   const std::shared_ptr<History*> self_ = std::make_shared<History*>(this);

@@ -58,7 +58,7 @@ class PrefixCatalog final : public core::ReplayCatalog {
     if (!HasReplay(topic)) return {};
     if (offline_) return {.error = ErrorCode::kStoreOffline, .replay = true};
     if (finds_until_offline_ != 0 && --finds_until_offline_ == 0) offline_ = true;
-    if (finds_until_away_ != 0 && --finds_until_away_ == 0) {
+    if (arriving_ || (finds_until_away_ != 0 && --finds_until_away_ == 0)) {
       return {.error = ErrorCode::kOwnerAway, .replay = true};
     }
     return {.topic = log_.Find(topic),
@@ -70,6 +70,8 @@ class PrefixCatalog final : public core::ReplayCatalog {
   void GoOfflineAfter(int finds) { finds_until_offline_ = finds; }
   // This lookup from now is refused, as by the place that a log has just left.
   void RefuseLookup(int number) { finds_until_away_ = number; }
+  // While set, all lookups are refused, as by the place that a log is moving to.
+  void SetArriving(bool arriving) { arriving_ = arriving; }
   // Listings count on shards, of which there are none.
   void PlaceInShards() { replicas_ = 3; }
   Placement PlacementOf(FilterView) const override { return {.replicas = {replicas_}}; }
@@ -117,6 +119,7 @@ class PrefixCatalog final : public core::ReplayCatalog {
   mutable bool offline_ = false;
   mutable int finds_until_offline_ = 0;
   mutable int finds_until_away_ = 0;
+  bool arriving_ = false;
   uint64_t replicas_ = 1;
   bool live_ = false;
   size_t opened_ = 0;

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -19,11 +20,15 @@
 
 #include "broker/core/message/position.h"
 #include "broker/core/replay/replay_topic.h"
+#include "common/clock.h"
 #include "common/error_code.h"
 #include "common/status.h"
 #include "common/topic/filter.h"
 
 namespace belfry::core {
+
+// How long appends and reads wait for a moving log, the same as for an unresponsive node.
+inline constexpr Duration kArrivalPatience = std::chrono::seconds(3);
 
 class ReplayCatalog {
  public:

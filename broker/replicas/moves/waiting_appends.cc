@@ -10,9 +10,6 @@
 namespace belfry::replicas {
 namespace {
 
-// How long an append waits for its log, the same as for an unresponsive node.
-constexpr Duration kArrivalPatience = std::chrono::seconds(3);
-
 // Sorts each producer's appends by sequence, within the positions that they occupy. Appends that
 // were first sent to the log's previous place may have arrived after newer ones.
 void PutInOrder(std::vector<core::Append>& appends) {
@@ -53,7 +50,7 @@ void WaitingAppends::Retry() {
   for (auto each = waiting_.begin(); each != waiting_.end();) {
     auto& [topic, waiting] = *each;
     const core::ReplayCatalog::Entry entry = catalog_.OpenWaited(topic);
-    if (entry.error == ErrorCode::kOwnerAway && now - waiting.since < kArrivalPatience) {
+    if (entry.error == ErrorCode::kOwnerAway && now - waiting.since < core::kArrivalPatience) {
       ++each;
       continue;
     }

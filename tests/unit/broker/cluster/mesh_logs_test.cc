@@ -181,18 +181,19 @@ TEST_F(MeshLogsTest, ALogThatGoesAwayDuringAListingIsNotReportedAsMissing) {
   EXPECT_EQ(error, ErrorCode::kStoreOffline);
 }
 
+struct Counter final : core::History::Reader {
+  bool writable() const override { return true; }
+  void OnChunk(const Ref<const core::RecordBatch>& chunk) override { messages += chunk->count(); }
+  void OnRecords(std::span<const core::Parcel> /*records*/) override {}
+  void OnRemoved(const core::ReplayTopic& /*topic*/, core::Offset /*through*/,
+                 const std::optional<core::Gap>& /*gap*/) override {}
+  void OnNoLog() override {}
+  void OnEnd(ErrorCode error) override { end = error; }
+  uint64_t messages = 0;
+  std::optional<ErrorCode> end;
+};
+
 TEST_F(MeshLogsTest, AFetchLooksAgainForALogThatHasMoved) {
-  struct Counter final : core::History::Reader {
-    bool writable() const override { return true; }
-    void OnChunk(const Ref<const core::RecordBatch>& chunk) override { messages += chunk->count(); }
-    void OnRecords(std::span<const core::Parcel> /*records*/) override {}
-    void OnRemoved(const core::ReplayTopic& /*topic*/, core::Offset /*through*/,
-                   const std::optional<core::Gap>& /*gap*/) override {}
-    void OnNoLog() override {}
-    void OnEnd(ErrorCode error) override { end = error; }
-    uint64_t messages = 0;
-    std::optional<ErrorCode> end;
-  };
   town_.StartTogether({"a", "b", "c"});
   const std::string topic = TopicOf("b");
   const auto ann = ClientOf("a");
@@ -209,6 +210,68 @@ TEST_F(MeshLogsTest, AFetchLooksAgainForALogThatHasMoved) {
       EXPECT_EQ(counter.messages, 1U) << lookup;
     }
   }
+}
+
+// A client of c fetches a topic whose log is moving to b.
+class ArrivingLogTest : public MeshLogsTest {
+ protected:
+  ArrivingLogTest() {
+    town_.StartTogether({"a", "b", "c"});
+    const auto ann = ClientOf("a");
+    Publish(*ann, TopicOf("b"), "0");
+    town_.Settle();
+    logs_["b"]->own().SetArriving(true);
+  }
+  void BeginFetch() {
+    history_.emplace(node("c").core.broker(), counter_,
+                     core::History::Request{.topic = TopicOf("b"), .guard = &guard_});
+    history_->Begin();
+    town_.Settle();
+  }
+  void PassSecond() {
+    town_.Run(seconds(1));
+    node("c").core.broker().Tick();
+    town_.Settle();
+  }
+
+  rights::Guard guard_;
+  Counter counter_;
+  std::optional<core::History> history_;
+};
+
+TEST_F(ArrivingLogTest, AFetchWaitsForIt) {
+  BeginFetch();
+  PassSecond();
+  EXPECT_EQ(counter_.end, std::nullopt);
+  logs_["b"]->own().SetArriving(false);
+  PassSecond();
+  EXPECT_EQ(counter_.end, ErrorCode::kNone);
+  EXPECT_EQ(counter_.messages, 1U);
+}
+
+TEST_F(ArrivingLogTest, AFetchFailsAfterThreeSeconds) {
+  BeginFetch();
+  PassSecond();
+  PassSecond();
+  EXPECT_EQ(counter_.end, std::nullopt);
+  PassSecond();
+  EXPECT_EQ(counter_.end, ErrorCode::kOwnerAway);
+}
+
+TEST_F(ArrivingLogTest, AFetchDoesNotWaitForANodeThatIsGone) {
+  town_.KillProcess("b");
+  town_.Run(seconds(10));
+  BeginFetch();
+  EXPECT_EQ(counter_.end, ErrorCode::kOwnerAway);
+}
+
+TEST_F(ArrivingLogTest, AFetchMayBeAbandonedWhileItWaits) {
+  BeginFetch();
+  history_.reset();
+  logs_["b"]->own().SetArriving(false);
+  PassSecond();
+  EXPECT_EQ(counter_.end, std::nullopt);
+  EXPECT_EQ(counter_.messages, 0U);
 }
 
 TEST_F(MeshLogsTest, AListingOfReplicatedTopicsWaitsOnlyForANodeThatHasNotSaidGoodbye) {
