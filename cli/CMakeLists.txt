@@ -18,9 +18,11 @@ target_include_directories(belfry_cli_core PUBLIC "${PROJECT_SOURCE_DIR}/client-
 belfry_library(belfry_idle_executor SOURCES connection/idle_executor.cc)
 target_include_directories(belfry_idle_executor PUBLIC "${PROJECT_SOURCE_DIR}/client-lib/include")
 
+belfry_library(belfry_cli_channel SOURCES connection/channel.cc DEPS belfry_cli_core belfry_rpc)
+
 belfry_executable(belfry_cli
   SOURCES connection/admin.cc backup/backup.cc backup/backup_broker.cc backup/backup_copy.cc backup/belfryd_process.cc
-          bench/bench_door.cc bench/bench_run.cc bench/broker_cpu.cc connection/channel.cc connection/client_setup.cc
+          bench/bench_door.cc bench/bench_run.cc bench/broker_cpu.cc connection/client_setup.cc
           commands/cluster.cc commands/complete.cc commands/context.cc commands/disk.cc commands/fetch.cc
           commands/get.cc commands/groups.cc terminal/interrupt.cc connection/lasting_client.cc terminal/list_printer.cc
           top/live_terminal.cc main.cc commands/members.cc terminal/password.cc terminal/patient_output.cc
@@ -29,7 +31,7 @@ belfry_executable(belfry_cli
           backup/restored_topics.cc commands/rights.cc commands/sessions.cc terminal/standard_input.cc
           commands/status.cc commands/sub.cc commands/subscriptions.cc top/top.cc top/top_feed.cc
           commands/topic_delete.cc commands/topic_settings.cc commands/topics.cc commands/wait.cc
-  DEPS belfry_cli_core belfry_idle_executor belfry_load_client belfry::client belfry_rpc belfry_crypt)
+  DEPS belfry_cli_channel belfry_cli_core belfry_idle_executor belfry_load_client belfry::client belfry_rpc belfry_crypt)
 set_target_properties(belfry_cli PROPERTIES OUTPUT_NAME belfry)
 
 # Man page and completion, made at build time from the tree of commands.

@@ -88,6 +88,20 @@ Status Channel::Connect(Duration patience) {
   return cancelled_ ? Cancelled("interrupted") : why_closed_;
 }
 
+bool Channel::Open(std::string_view path, const rpc::CallOptions& options,
+                   const std::string& request, const std::shared_ptr<Responses>& responses) {
+  bool has_begun = false;
+  reactor_.Call([&] {
+    has_begun = connection_ != nullptr && connection_->Open(path, options, [&](rpc::Call& call) {
+      responses->call = &call;
+      call.StartMessage(request.size()).Append(request);
+      call.Finish(Status());
+      return std::make_unique<Receiver>(*this, responses);
+    });
+  });
+  return has_begun;
+}
+
 std::optional<std::string> Channel::Next(Responses& responses, Instant deadline, Status& end) {
   MutexLock lock(mutex_);
   while (responses.messages.empty() && !responses.end && !cancelled_) {
@@ -114,22 +128,19 @@ std::optional<std::string> Channel::Next(Responses& responses, Instant deadline,
 Status Channel::Call(std::string_view path, const rpc::CallOptions& options,
                      const std::string& request, Duration patience,
                      const std::function<bool(std::string_view)>& take) {
+  if (const MutexLock lock(mutex_); cancelled_) return Cancelled("interrupted");
   Instant deadline = std::chrono::steady_clock::now() + patience;
-  if (Status connected = Connect(patience); !connected.ok()) {
-    if (connected.code() != StatusCode::kUnavailable) return connected;
-    return Unavailable(ConnectFailure(MessageOf(connected), options_.tls_context != nullptr));
-  }
   const auto responses = std::make_shared<Responses>();
-  bool has_begun = false;
-  reactor_.Call([&] {
-    has_begun = connection_->Open(path, options, [&](rpc::Call& call) {
-      responses->call = &call;
-      call.StartMessage(request.size()).Append(request);
-      call.Finish(Status());
-      return std::make_unique<Receiver>(*this, responses);
-    });
-  });
-  if (!has_begun) return Unavailable("the server closed the connection");
+  // Try the existing connection without checking it first, because a GOAWAY may follow the check.
+  if (!Open(path, options, request, responses)) {
+    if (Status connected = Connect(patience); !connected.ok()) {
+      if (connected.code() != StatusCode::kUnavailable) return connected;
+      return Unavailable(ConnectFailure(MessageOf(connected), options_.tls_context != nullptr));
+    }
+    if (!Open(path, options, request, responses)) {
+      return Unavailable("the server closed the connection");
+    }
+  }
   Status end;
   while (const std::optional<std::string> message = Next(*responses, deadline, end)) {
     if (!take(*message)) break;

@@ -53,6 +53,9 @@ class Channel final : private rpc::ClientConnection::Owner {
   void OnDraining() override { SetLink(Link::kClosed, Unavailable("the server is shutting down")); }
   void OnClosed(const Status& how) override { SetLink(Link::kClosed, Unavailable(MessageOf(how))); }
   void SetLink(Link link, const Status& why);
+  // Sends the request. Returns false, and sends nothing, if no connection accepts calls.
+  bool Open(std::string_view path, const rpc::CallOptions& options, const std::string& request,
+            const std::shared_ptr<Responses>& responses);
   // Returns the next response, or nullopt if the call has ended, with its status in `end`.
   std::optional<std::string> Next(Responses& responses, Instant deadline, Status& end);
 

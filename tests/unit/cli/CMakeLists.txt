@@ -13,3 +13,7 @@ belfry_test(idle_executor_test
   THREADS connection/idle_executor_test.cc
   DEPS belfry_idle_executor belfry_client_core
   LABELS unit)
+belfry_test(cli_channel_test
+  THREADS connection/channel_test.cc
+  DEPS belfry_cli_channel belfry_client_core
+  LABELS unit)
