@@ -65,6 +65,8 @@ void History::LookUp(TakeLog take) {
 
 void History::OnFailed(ErrorCode error, TakeLog take) {
   if (error != ErrorCode::kOwnerAway) return End(error);
+  const bool is_reachable = broker_.node().replay->Reaches(request_.topic);
+  unreachable_failures_ = is_reachable ? 0 : unreachable_failures_ + 1;
   if (!failing_since_) {
     failing_since_ = broker_.now();
     return LookUp(take);
@@ -74,9 +76,10 @@ void History::OnFailed(ErrorCode error, TakeLog take) {
 }
 
 bool History::AwaitsLog() const {
-  // The broker's own readers retry by themselves.
+  // The broker's own readers retry by themselves. A shard is unreachable while it pauses for a
+  // move, so it gets one lookup, which waits for its leader.
   return request_.guard != nullptr && broker_.now() - *failing_since_ < kArrivalPatience &&
-         broker_.node().replay->Reaches(request_.topic);
+         unreachable_failures_ < 2;
 }
 
 void History::ContinueIn(const Ref<const ReplayTopic>& topic) {
@@ -219,6 +222,7 @@ void History::OnRead(const ReadAnswer& answer) {
   if (answer.error != ErrorCode::kNone) return OnFailed(answer.error, &History::ContinueIn);
   reading_ = false;
   failing_since_.reset();
+  unreachable_failures_ = 0;
   if (reads_values()) {
     next_ = answer.through;
     if (answer.chunk) TakeValues(*answer.chunk, answer.offsets);

@@ -95,7 +95,7 @@ class History {
   // A log that has moved refuses with kOwnerAway, so it is looked up once more at once, and then
   // at each tick while AwaitsLog holds.
   void OnFailed(ErrorCode error, TakeLog take);
-  // True while a client's read may wait for a log that is still arriving at a reachable node.
+  // True while a client's read may wait for a log that is still arriving at its new place.
   bool AwaitsLog() const;
   void BeginIn(const Ref<const ReplayTopic>& topic);
   void ContinueIn(const Ref<const ReplayTopic>& topic);
@@ -149,6 +149,8 @@ class History {
   bool reading_ = true;
   // The time of the first failed read or lookup since the last successful read.
   std::optional<Instant> failing_since_;
+  // The number of consecutive failures after which the log's node was unreachable.
+  uint32_t unreachable_failures_ = 0;
   bool ended_ = false;
   // Late answers of the log hold a weak pointer to this, to detect that the object is gone.
   const std::shared_ptr<History*> self_ = std::make_shared<History*>(this);

@@ -4,6 +4,7 @@
 
 #include "broker/core/history.h"
 #include "broker/replicas/remote/shared_logs.h"
+#include "tests/support/counting_reader.h"
 #include "tests/support/replay_node.h"
 #include "tests/unit/broker/cluster/mesh_fixture.h"
 
@@ -181,18 +182,6 @@ TEST_F(MeshLogsTest, ALogThatGoesAwayDuringAListingIsNotReportedAsMissing) {
   EXPECT_EQ(error, ErrorCode::kStoreOffline);
 }
 
-struct Counter final : core::History::Reader {
-  bool writable() const override { return true; }
-  void OnChunk(const Ref<const core::RecordBatch>& chunk) override { messages += chunk->count(); }
-  void OnRecords(std::span<const core::Parcel> /*records*/) override {}
-  void OnRemoved(const core::ReplayTopic& /*topic*/, core::Offset /*through*/,
-                 const std::optional<core::Gap>& /*gap*/) override {}
-  void OnNoLog() override {}
-  void OnEnd(ErrorCode error) override { end = error; }
-  uint64_t messages = 0;
-  std::optional<ErrorCode> end;
-};
-
 TEST_F(MeshLogsTest, AFetchLooksAgainForALogThatHasMoved) {
   town_.StartTogether({"a", "b", "c"});
   const std::string topic = TopicOf("b");
@@ -202,7 +191,7 @@ TEST_F(MeshLogsTest, AFetchLooksAgainForALogThatHasMoved) {
   for (const At at : {At::kEarliest, At::kTime}) {
     for (int lookup = 1; lookup <= 4; ++lookup) {
       logs_["b"]->own().RefuseLookup(lookup);
-      Counter counter;
+      test::CountingReader counter;
       core::History history(node("c").core.broker(), counter, {.topic = topic, .start = {.at = at}});
       history.Begin();
       town_.Run(seconds(1));
@@ -235,7 +224,7 @@ class ArrivingLogTest : public MeshLogsTest {
   }
 
   rights::Guard guard_;
-  Counter counter_;
+  test::CountingReader counter_;
   std::optional<core::History> history_;
 };
 

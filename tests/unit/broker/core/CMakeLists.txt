@@ -18,7 +18,7 @@ belfry_test(core_memory_test
 
 # Replay, over the log in memory.
 belfry_test(core_replay_test
-  SOURCES peer_records_test.cc publishing/catalog_cache_test.cc publishing/full_node_test.cc
+  SOURCES history_test.cc peer_records_test.cc publishing/catalog_cache_test.cc publishing/full_node_test.cc
           publishing/replay_publish_test.cc replay/far_reader_test.cc replay/read_gate_test.cc
           replay/replay_keys_test.cc replay/replay_lane_test.cc replay/replay_pace_test.cc replay/late_records_test.cc
   THREADS commit_dispatcher_test.cc
