@@ -53,7 +53,9 @@ def check_root_manifest(root_json: str, library_json: str) -> None:
     # The library's own manifest says that dist/ has ES modules. A "type" at the root would apply to the whole tree.
     del wanted["type"]
     wanted["files"] = [f"{NODE_PACKAGE}/{name}" for name in (*wanted["files"], "package.json") if name != "README.md"]
-    wanted["devDependencies"] = {name: pin for name, pin in wanted["devDependencies"].items() if "eslint" not in name}
+    # Only the linter needs "typescript", which is version 6: typescript-eslint does not support the compiler's version.
+    wanted["devDependencies"] = {name: pin for name, pin in wanted["devDependencies"].items()
+                                 if "eslint" not in name and name != "typescript"}
     for field in sorted({*root, *wanted} - {"//", "keywords", "private", "scripts"}):
         # As text, because the order of the conditions in "exports" matters.
         if json.dumps(root.get(field)) != (value := json.dumps(wanted.get(field))):

@@ -34,7 +34,7 @@ function whyNotHere() {
   const glibc = glibcVersion();
   if (glibc !== undefined && glibc.localeCompare(builtFor.glibc, 'en', { numeric: true }) >= 0) return undefined;
   return `the broker needs glibc ${builtFor.glibc} or later, and this system has ${glibc ?? 'another C library (musl, as on Alpine)'}; ` +
-    `use a newer Debian or Ubuntu, an image such as node:22-slim, or ${container}`;
+    `use a newer Debian or Ubuntu, an image such as node:26-slim, or ${container}`;
 }
 
 let checked = false;

@@ -52,7 +52,7 @@ class FromGit(unittest.TestCase):
             with self.subTest(module):
                 for name in names:
                     (self.folder / name).write_text(IMPORT + TYPED)
-                self.output_of("node", TOOLS / "typescript/bin/tsc", "--noEmit", "--strict", "--skipLibCheck",
+                self.output_of("node", TOOLS / "@typescript/native/bin/tsc", "--noEmit", "--strict", "--skipLibCheck",
                                "--module", module, "--target", "es2022", "--lib", "es2022,esnext.disposable",
                                "--typeRoots", TOOLS / "@types", "--types", "node", *names)
 

@@ -22,7 +22,7 @@ class Manifests(unittest.TestCase):
 
     def test_a_change_to_only_one_of_them_is_refused(self):
         changes = {"version": "0.0.9", "exports": {}, "files": ["lib"], "dependencies": {"ws": "8"},
-                   "devDependencies": {"typescript": "4.0.2"}}
+                   "devDependencies": {"@types/node": "4.0.2"}}
         for field, value in changes.items():
             root, library = (json.dumps({**json.loads(text), field: value}) for text in (self.root, self.library))
             for pair in (root, self.library), (self.root, library):

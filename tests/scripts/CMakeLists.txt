@@ -132,16 +132,10 @@ belfry_script_test(systemd_unit TIER extended tests/integration/systemd_unit_tes
 belfry_node_tests(tests/integration/node js_ TIER extended
   config_workers console_access console_changes console_incidents console_messages console_outages mercure_page
   redis_clients redis_sentinel socketio status_page two_nodes_chat web_http2 web_page)
-execute_process(COMMAND ${NODE} --print process.versions.node OUTPUT_VARIABLE node_version COMMAND_ERROR_IS_FATAL ANY)
-if(node_version VERSION_GREATER_EQUAL 20.19)
-  belfry_node_tests(tests/integration/node js_ TIER extended ai_streams answers resumable_stream web_events)
-  belfry_script_test(build_react_router TIER extended npm --prefix examples/react-router run build)
-  set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
-  set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
-else()
-  belfry_script_test(react_router_needs_node_20 TIER extended ${CMAKE_COMMAND} -E echo skipped)
-  set_tests_properties(react_router_needs_node_20 PROPERTIES SKIP_REGULAR_EXPRESSION skipped)
-endif()
+belfry_node_tests(tests/integration/node js_ TIER extended ai_streams answers resumable_stream web_events)
+belfry_script_test(build_react_router TIER extended npm --prefix examples/react-router run build)
+set_tests_properties(build_react_router PROPERTIES FIXTURES_SETUP react_router)
+set_tests_properties(js_web_events js_answers PROPERTIES FIXTURES_REQUIRED react_router)
 
 # The project's tools, packages and deployment files.
 belfry_python_tests(TIER extended bench_docs dev_install)

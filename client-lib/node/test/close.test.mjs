@@ -6,7 +6,6 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { connect, filePositions, InvalidOption } from 'belfry';
 import { Notices } from '../dist/notices.js';
-import { fakeTimeouts } from './fake-time.mjs';
 import { eventually, Stage } from './stage.mjs';
 
 const stage = new Stage();
@@ -151,7 +150,7 @@ test('without onNotice, process warnings say how many publishes failed', async (
 });
 
 test('warnings that follow the first of their kind are counted', async t => {
-  if (!fakeTimeouts(t)) return;
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const warn = t.mock.method(process, 'emitWarning', () => {});
   for (const [count, counted] of [[1, []], [2, ['1 more warning like this one: no bell']], [3, ['2 more warnings like this one: no bell']]]) {
     const notices = new Notices(new Set());

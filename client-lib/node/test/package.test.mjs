@@ -109,7 +109,7 @@ test('its types fit both kinds of modules, without the types of anything else', 
     }
   `;
   for (const file of ['types.mts', 'types.cts']) writeFileSync(join(folder, file), text);
-  const tsc = join(PACKAGE, 'node_modules/typescript/bin/tsc');
+  const tsc = join(PACKAGE, 'node_modules/@typescript/native/bin/tsc');
   const types = ['--typeRoots', join(PACKAGE, 'node_modules/@types'), '--types', 'node'];
   const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2022', '--lib', 'es2022,esnext.disposable', ...types];
   assert.equal(run(process.execPath, tsc, ...flags, 'types.mts', 'types.cts'), '');

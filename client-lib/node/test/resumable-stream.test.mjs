@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import { after, before, beforeEach, test } from 'node:test';
 import { BelfryError, PublishError } from 'belfry';
 import { createResumableStreamContext } from 'belfry/resumable-stream';
-import { Reader, Source, streamOf } from './sources.mjs';
+import { Reader, Source } from './sources.mjs';
 import { belfry, eventually, Stage } from './stage.mjs';
 
 const stage = new Stage();
@@ -53,7 +53,7 @@ test('a creator that is overtaken by a whole stream does not begin another', asy
   const slow = await stage.connect(broker);
   const put = slow.put.bind(slow);
   slow.put = async (...given) => {
-    await new Reader(await one.createNewResumableStream(id, () => streamOf(['first']))).end;
+    await new Reader(await one.createNewResumableStream(id, () => ReadableStream.from(['first']))).end;
     return put(...given);
   };
   assert.equal(await contextOf(slow).resumableStream(id, assert.fail), null);
@@ -114,7 +114,7 @@ test('a source that fails is an error after its text, for every reader', async (
   assert.deepEqual([await original.all(), await replay()], [['half', 'the model is overloaded'], ['half', 'STREAM_FAILED']]);
   await assert.rejects(one.createNewResumableStream(`${id}b`, () => 'text'), { code: 'INVALID_OPTION' });
   assert.equal(await other.hasExistingStream(`${id}b`), 'DONE');
-  const bytes = await one.createNewResumableStream(`${id}c`, () => streamOf([Buffer.from('a')]));
+  const bytes = await one.createNewResumableStream(`${id}c`, () => ReadableStream.from([Buffer.from('a')]));
   assert.deepEqual(await new Reader(bytes).all(), ['', 'INVALID_OPTION']);
 });
 
@@ -122,12 +122,11 @@ test('a writer that was declared dead cannot append, but still feeds its own req
   const writer = stage.program(`
     import { connect } from 'belfry';
     import { createResumableStreamContext } from 'belfry/resumable-stream';
-    import { streamOf } from '${new URL('sources.mjs', import.meta.url)}';
     const client = await connect(process.argv[1], { onNotice: error => console.log(error.code) });
     const woken = new Promise(resolve => process.once('SIGUSR2', resolve));
     const streams = createResumableStreamContext({ client, keyPrefix: 'state', writerTimeout: '3s' });
     const source = async function* () { yield 'early'; await woken; yield 'late'; };
-    for await (const text of await streams.createNewResumableStream(process.argv[2], () => streamOf(source()))) console.log(text);
+    for await (const text of await streams.createNewResumableStream(process.argv[2], () => ReadableStream.from(source()))) console.log(text);
     await client.close();`, broker.address, id);
   const reader = new Reader(await eventually('the stream exists', () => other.resumeExistingStream(id)));
   await has(reader, 'early');
@@ -176,7 +175,7 @@ test('a stream that retention has cut, or whose topic is deleted, is an error', 
   for (const kept of [2, 1]) {
     id = `cut${kept}`;
     await client.ensureTopics(`state.${id}`, { replay: 'disk', keys: 2, retainMessages: kept });
-    await new Reader(await one.createNewResumableStream(id, () => streamOf(['x'.repeat(100_000)]))).end;
+    await new Reader(await one.createNewResumableStream(id, () => ReadableStream.from(['x'.repeat(100_000)]))).end;
     await eventually('retention has run', async () => (await client.history(`state.${id}`)).length === kept);
     assert.deepEqual(await replay(), ['', 'STREAM_INCOMPLETE']);
   }
@@ -204,7 +203,7 @@ test('a reader whose client closes gets an error', async () => {
 
 test('a source that is faster than the broker waits for it', async () => {
   const chunks = Array.from({ length: 100 }, (_, at) => `${at}${'🔔'.repeat(50_000)}`);
-  await one.createNewResumableStream(id, () => streamOf(chunks));
+  await one.createNewResumableStream(id, () => ReadableStream.from(chunks));
   let text = '';
   for await (const piece of await other.readStream(id)) {
     assert.doesNotMatch(piece, /\p{Surrogate}/u);
@@ -217,13 +216,12 @@ test('finished streams leave no entries, subscriptions or timers, and a probe le
   const own = await stage.broker({ name: 'own', data: 'own' });
   const program = stage.program(`
     import { createResumableStreamContext } from 'belfry/resumable-stream';
-    import { streamOf } from '${new URL('sources.mjs', import.meta.url)}';
     import { connect } from 'belfry';
     const client = await connect(process.argv[1]);
     const streams = createResumableStreamContext({ client, keyPrefix: 'state' });
     await Promise.all(Array.from({ length: 300 }, async (_, id) => {
       await streams.resumeExistingStream('unknown' + id);
-      await streams.createNewResumableStream(id, () => streamOf(['a', 'b']));
+      await streams.createNewResumableStream(id, () => ReadableStream.from(['a', 'b']));
       for await (const text of await streams.readStream(id));
     }));
     console.log('written');

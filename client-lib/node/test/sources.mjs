@@ -1,17 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sources and readers for the tests of resumable streams.
 
-/** Stands for ReadableStream.from, which Node.js 18 lacks. */
-export function streamOf(chunks) {
-  const iterator = (chunks[Symbol.asyncIterator] ?? chunks[Symbol.iterator]).call(chunks);
-  const pull = async controller => {
-    const { done, value } = await iterator.next();
-    if (done) controller.close();
-    else controller.enqueue(value);
-  };
-  return new ReadableStream({ pull }, { highWaterMark: 0 });
-}
-
 /** A stream that a test writes by hand. `signal` is what makeStream has received. */
 export class Source {
   calls = 0;

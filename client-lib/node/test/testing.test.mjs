@@ -11,7 +11,6 @@ import { after, afterEach, test } from 'node:test';
 import { connect } from 'belfry';
 import { startBroker } from 'belfry/testing';
 import { bin } from '../../../tests/integration/node/support.mjs';
-import { fakeTimeouts } from './fake-time.mjs';
 import { eventually, freeze, HOST, PACKAGE, Stage } from './stage.mjs';
 
 const stage = new Stage();
@@ -167,7 +166,7 @@ test('a program that cannot be run', async () => {
 });
 
 test('with fake timers', async t => {
-  if (!fakeTimeouts(t)) return;
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   await (await startBroker()).stop();
   t.mock.timers.reset();
 });

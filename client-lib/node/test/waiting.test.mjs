@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import * as wire from '../dist/wire.js';
-import { fakeDate, fakeTimeouts } from './fake-time.mjs';
+import { fakeDate } from './fake-time.mjs';
 import { MockNode } from './mock-node.mjs';
 import { belfry, eventually, Stage } from './stage.mjs';
 
@@ -33,7 +33,7 @@ async function waiter() {
 
 test('the first waiter asks at once, and later ones not if the lease is granted before their turn', async t => {
   const { node, attempts, holder } = await waiter();
-  if (!fakeTimeouts(t)) return;
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const free = next => node.append('leases', 'job', '', { 'belfry-next': next });
   free(`${holder} $h2.`);
   assert.equal(await attempts(), 2);

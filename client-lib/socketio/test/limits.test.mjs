@@ -6,7 +6,6 @@ import { createAdapter, Presence } from 'belfry-socketio';
 import { Adapter } from 'socket.io-adapter';
 import parser from 'socket.io-msgpack-parser';
 import { Server as Server40 } from 'socketio40';
-import { fakeTimeouts } from '../../node/test/fake-time.mjs';
 import { eventually, soon, Stage } from './stage.mjs';
 import { Application, belfry } from './systems.mjs';
 
@@ -166,7 +165,7 @@ test('a browser cannot make a server keep much during a join', async t => {
   const ann = await app.browser(await app.server());
   const { client } = ann.remote.nsp.server.link;
   t.mock.method(client, 'subscribe', () => new Promise(() => {}));
-  if (!fakeTimeouts(t)) return;
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const heard = soon(ann.remote, 'upload');
   ann.remote.join('red');
   for (let count = 0; count < 10; count++) ann.emit('upload', Buffer.alloc(900_000));

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { BelfryError } from 'belfry';
 import { createAdapter, Emitter } from 'belfry-socketio';
-import { fakeDate, fakeTimeouts } from '../../node/test/fake-time.mjs';
+import { fakeDate } from '../../node/test/fake-time.mjs';
 import { Proxy } from '../../node/test/proxy.mjs';
 import { belfry } from '../../node/test/stage.mjs';
 import { LogReader } from '../dist/log-reader.js';
@@ -349,7 +349,7 @@ test('without a log, an emitter has nothing to warn of, even when its client is 
   const listen = ({ name, message }) => name.startsWith('Belfry') && warnings.push(message);
   process.on('warning', listen);
   const client = await stage.connect(other);
-  if (!fakeTimeouts(t)) return;
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   for (const number of upTo(20)) new Emitter(client).to(room).emit('news', number);
   await client.close();
   t.mock.timers.tick(5000);

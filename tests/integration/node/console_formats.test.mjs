@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The console's parsers, without a browser: the units of settings, MessagePack, and wildcards.
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { root } from "./support.mjs";
 
-// Outside a package, Node.js 18 takes a .js file for CommonJS.
-const moduleUrl = (name) => `data:text/javascript;base64,${Buffer.from(
-  readFileSync(join(root, "broker/frontend/console/page", name), "utf8").replace(/from "\.\/(.*?)"/g, (_, other) => `from "${moduleUrl(other)}"`)).toString("base64")}`;
+const moduleUrl = (name) => pathToFileURL(join(root, "broker/frontend/console/page", name));
 const { durationText, parseCount, parseDuration, parseSize, sizeText } = await import(moduleUrl("quantity.js"));
 const { messagePackTokens, socketIoTokens } = await import(moduleUrl("msgpack.js"));
 const { doubtOf, isFilter } = await import(moduleUrl("wildcards.js"));

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The client libraries of Redis for JavaScript, in their versions and protocols, and one way to say the same with each.
 import { once } from "node:events";
-import { Redis as Redis5 } from "ioredis";
-import { Redis as Redis6 } from "ioredis6";
+import { Redis as Redis5 } from "ioredis5";
+import { Redis as Redis6 } from "ioredis";
 import { createClient as createClient4 } from "redis4";
 import { createClient as createClient5 } from "redis5";
-import { createClient as createClient6 } from "redis6";
+import { createClient as createClient6 } from "redis";
 
 // What a client has heard is in `heard`: [kind, channel, payload]. The kinds are those of the protocol: "message",
 // "pmessage" for a pattern, and "smessage" for a shard channel. `library` is the client as its library makes it.
