@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(belfry VERSION 0.6.0 LANGUAGES C CXX
         DESCRIPTION "A clustered publish/subscribe broker")
 

@@ -77,6 +77,13 @@ def load_of(commit, program):
     return built(commit, program, ROOT / "build/compare" / f"{commit[:12]}-{program}") / "bin" / program
 
 
+def compiler_options(source):
+    """A revision in C++20 gets the system's GCC, with which it was released. It has warnings with newer ones."""
+    if "CMAKE_CXX_STANDARD 20" not in (source / "cmake/BelfryOptions.cmake").read_text():
+        return []
+    return ["-DCMAKE_C_COMPILER=/usr/bin/gcc", "-DCMAKE_CXX_COMPILER=/usr/bin/g++"]
+
+
 def built(commit, target, build):
     done = build / "complete"
     if done.exists():
@@ -90,7 +97,8 @@ def built(commit, target, build):
     if added.returncode != 0:
         raise Trouble(f"git worktree add failed: {added.stderr.strip()}")
     try:
-        run(f"configuring {commit[:12]}", ["cmake", "--preset", "release", "-S", source, "-B", build], log)
+        run(f"configuring {commit[:12]}",
+            ["cmake", "--preset", "release", "-S", source, "-B", build, *compiler_options(source)], log)
         run(f"building {commit[:12]}", ["cmake", "--build", build, "--target", target], log)
     finally:
         remove_worktree(source)

@@ -3,7 +3,7 @@
 # another series is accepted.
 #
 #   cmake -DBELFRY_GOPATH=FOLDER -P cmake/BelfryEtcd.cmake     only checks
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 include("${CMAKE_CURRENT_LIST_DIR}/BelfrySetting.cmake")
 belfry_setting(BELFRY_GOPATH PATH /usr/share/gocode "The GOPATH that has the sources of etcd and of its imports")
 belfry_setting(BELFRY_UNTESTED_ETCD BOOL OFF "Accept any version of etcd")

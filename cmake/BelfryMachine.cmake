@@ -3,7 +3,7 @@
 # process's control groups count, because a container sees all the cores and memory of its host.
 #
 #   cmake -P cmake/BelfryMachine.cmake     prints the plan for this machine
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 include("${CMAKE_CURRENT_LIST_DIR}/BelfrySetting.cmake")
 belfry_setting(BELFRY_JOBS STRING auto "How many compiles run at once with Ninja, or auto"
   "^([1-9][0-9]*|auto)$" "a positive number or auto")

@@ -1,9 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 # What a preset chooses, and the compiler flags that follow from it.
 
-set(CMAKE_CXX_STANDARD 20)
+if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16) OR
+   (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "Belfry needs GCC 16 or Clang 22, and ${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "Set CC and CXX to a newer compiler, and remove ${CMAKE_BINARY_DIR}; see docs/start/build.md.")
+endif()
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# Belfry has no modules, and the scan would preprocess every source once more.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
@@ -77,6 +84,9 @@ if(BELFRY_MUTANTS)
   add_compile_definitions(BELFRY_MUTANTS)
 endif()
 
+# Debian's Abseil includes <ciso646>, for which libstdc++ has a #warning.
+add_compile_options(-Wno-cpp)
+
 # Flags for our own code; generated code gets none of the warnings.
 add_library(belfry_warnings INTERFACE)
 target_compile_options(belfry_warnings INTERFACE -Wall -Wextra)
@@ -92,7 +102,7 @@ if(BELFRY_SANITIZE)
   add_compile_options(-fsanitize=${BELFRY_SANITIZE} -fno-omit-frame-pointer
                       -fno-sanitize-recover=undefined)
   add_link_options(-fsanitize=${BELFRY_SANITIZE})
-  # GCC 12 sees uninitialized values in its own <regex> and <functional> once they are instrumented.
+  # GCC sees uninitialized values in its own <regex> and <functional> once they are instrumented.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_compile_options(-Wno-maybe-uninitialized)
   endif()

@@ -12,7 +12,7 @@ install(FILES "${PROJECT_SOURCE_DIR}/deploy/debian/belfry.sysusers" DESTINATION 
 install(FILES "${PROJECT_SOURCE_DIR}/deploy/debian/copyright" DESTINATION share/doc/belfry
   COMPONENT broker_package EXCLUDE_FROM_ALL)
 install(CODE "execute_process(COMMAND \"${PROJECT_SOURCE_DIR}/tools/third_party.py\" \"${PROJECT_BINARY_DIR}\"
-  \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/share/doc/belfry/third-party\" COMMAND_ERROR_IS_FATAL ANY)"
+  \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}\" COMMAND_ERROR_IS_FATAL ANY)"
   COMPONENT broker_package EXCLUDE_FROM_ALL)
 install(FILES "${PROJECT_SOURCE_DIR}/deploy/debian/copyright" DESTINATION share/doc/libbelfry-dev
   COMPONENT client_package EXCLUDE_FROM_ALL)

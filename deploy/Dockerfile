@@ -7,7 +7,13 @@
 # docs/operate/containers.md explains how to run it. Debian 12's docker.io has no BuildKit, so this file must not
 # depend on BuildKit features.
 
-FROM debian:12-slim AS source
+# Debian 12 with the compiler, CMake and Node.js that Belfry needs. The workflows also run in it.
+FROM debian:12 AS toolchain
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY tools/install_toolchain.sh /
+RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git && /install_toolchain.sh
+
+FROM toolchain AS source
 COPY . /belfry
 RUN cd /belfry && ./dev package
 

@@ -9,17 +9,18 @@ import tarfile
 import tempfile
 
 from commands import Failure, output_of
+from third_party import GCC_RUNTIME
 
 COPYLEFT = re.compile(rb"GPL|General\s+Public\s+License")
 
 
 def of_archive(archive: pathlib.Path) -> set[str]:
-    """From the table in its licenses/README.md."""
+    """From the table in its licenses/README.md. Debian lacks those of GCC's runtime, whose notice names their place."""
     with tarfile.open(archive) as packed:
         texts = {pathlib.Path(entry.name).name: content.read() for entry in packed
                  if "/licenses/" in entry.name and (content := packed.extractfile(entry))}
     rows = re.findall(r"^\| \[.*?\]\((.*?)\) \| `(\S+)` \|", texts["README.md"].decode(), re.MULTILINE)
-    return {source for notice, source in rows if COPYLEFT.search(texts[notice])}
+    return {source for notice, source in rows if notice != f"{GCC_RUNTIME}.txt" and COPYLEFT.search(texts[notice])}
 
 
 def of_system(root: pathlib.Path) -> set[str]:

@@ -36,7 +36,7 @@ CHECKED = "305cf94b"
 SETTINGS = (".clang-tidy", ".clang-format")
 # The client library for Python and its users. mypy takes their settings from the library.
 PYTHON_CLIENT = ("client-lib/python", "bench/python", "examples/fastapi-answers")
-CLANG_TIDY = "clang-tidy-16" if shutil.which("clang-tidy-16") else "clang-tidy"
+CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy"
 PASSED = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "belfry/lint"
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 # What GCC alone knows, its precompiled headers included.
@@ -188,7 +188,8 @@ def main() -> int:
                 together[compile_of(file, known)].append(file)
         # A header, or a source of another project, may get the flags of a source that needs none of these.
         includes = (f"-I{ROOT}", f"-I{ROOT}/client-lib/include", f"-I{options.build.resolve()}/client-lib/include",
-                    f"-idirafter{options.build.resolve()}/proto/generated")
+                    f"-idirafter{options.build.resolve()}/proto/generated",
+                    f"--gcc-install-dir={os.path.dirname(output_of('g++', '-print-libgcc-file-name'))}")
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             said += pool.map(lambda item: lint_cpp(item[1], item[0].flags + includes), together.items())
     if python:

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Lets the archive that is built on Debian 12 run with glibc 2.35, as on Ubuntu 22.04.
 
-Debian's libstdc++ and libcrypt each import one function that glibc 2.36 added. The archive's copies import it without a
-version instead, and load a small library that has it. Where glibc has the function, either definition may be used."""
+Debian's libcrypt imports a function that glibc 2.36 added, as does a libstdc++ that was built there. The archive's
+copies import it without a version instead, and load a small library that has it. Where glibc has the function, either
+definition may be used."""
 import pathlib
 import re
 

@@ -16,7 +16,6 @@ import gzip
 import json
 import pathlib
 import platform
-import re
 import shutil
 import sys
 import tarfile
@@ -24,28 +23,15 @@ import tempfile
 
 import older_glibc
 from commands import Failure, output_of
-from third_party import RAFT, Origins, compiled_in, copy_notices, packages_of
+from third_party import RAFT, Origins, compiled_in, copy_libraries, copy_notices, libraries_of, source_of
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PROGRAMS = ("belfryd", "belfry")
 LIBRARIES = RAFT.parent
-# glibc's parts work only with the loader of the same build, so they are the system's.
-C_LIBRARY = re.compile(r"ld-linux.*|lib(c|m|mvec|dl|rt|pthread|resolv|util|anl)\.so\.\d+")
 COMMON_LICENSES = pathlib.Path("/usr/share/common-licenses")
 NODE_CPUS = {"x86_64": "x64", "aarch64": "arm64"}
 # Of every packed file, as in `npm pack`: the same programs give the same bytes.
 FILE_TIME = 499162500
-
-
-def libraries_of(file: pathlib.Path) -> dict[str, pathlib.Path]:
-    """All that the loader loads for it, except the C library, by soname."""
-    found = {}
-    for name, path in re.findall(r"^\s*(\S+) => (.*?)(?: \(0x\w+\))?$", output_of("ldd", file), re.MULTILINE):
-        if path == "not found":
-            raise Failure(f"{file} needs {name}, which is not on this machine")
-        if not C_LIBRARY.fullmatch(pathlib.Path(name).name):
-            found[name] = pathlib.Path(path).resolve()
-    return found
 
 
 def copy_programs(built: pathlib.Path, tree: pathlib.Path) -> Origins:
@@ -66,11 +52,8 @@ def copy_programs(built: pathlib.Path, tree: pathlib.Path) -> Origins:
     for name in PROGRAMS:
         output_of("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/../{LIBRARIES}", tree / "bin" / name)
     origins = compiled_in(built.parent)
-    packages = packages_of(list(libraries.values()))
-    for name, file in libraries.items():
-        # No links: npm does not unpack them.
-        shutil.copyfile(file, tree / LIBRARIES / name)
-        origins[packages[file]].add(str(LIBRARIES / name))
+    for package, files in copy_libraries(libraries, tree).items():
+        origins[package] |= files
     return origins
 
 
@@ -90,15 +73,14 @@ def check_complete(tree: pathlib.Path) -> None:
 
 
 def copy_licenses(origins: Origins, changed: list[str], tree: pathlib.Path) -> None:
-    """`changed`: the libraries that differ from Debian's files."""
+    """`changed`: the libraries that differ from the system's files."""
     folder = tree / "licenses"
     (folder / "common").mkdir(parents=True)
     shutil.copyfile(ROOT / "LICENSE", tree / "LICENSE")
     copy_notices(origins, folder)
     rows = []
     for package, files in sorted(origins.items()):
-        sources = output_of("dpkg-query", "--show", "--showformat=${source:Package}=${source:Version}\n", package)
-        rows.append(f"| [{package}]({package}.txt) | `{sources.split()[0]}` | {', '.join(sorted(files))} |\n")
+        rows.append(f"| [{package}]({package}.txt) | `{source_of(package)}` | {', '.join(sorted(files))} |\n")
     for text in COMMON_LICENSES.iterdir():
         shutil.copyfile(text, folder / "common" / text.name)
     changes = f"""
@@ -107,13 +89,13 @@ and none of their code: {", ".join(f"`{name}`" for name in changed)}.
 """ if changed else ""
     (folder / "README.md").write_text(f"""# Third-party software
 
-Belfry is licensed under the [Apache License 2.0](../LICENSE). This package also contains code from the Debian packages
+Belfry is licensed under the [Apache License 2.0](../LICENSE). This package also contains code from the packages
 below, each under its own license. The texts that they cite from `{COMMON_LICENSES}` are in `common/`.
 
-The libraries in `{LIBRARIES}`, except those named `libbelfry*`, are Debian's files. They are linked
+The libraries in `{LIBRARIES}` are Debian's files, except `libbelfry*` and those of `gcc-runtime`. They are linked
 dynamically, so you can replace each one with your own build. Some are under the GNU LGPL: if you distribute this
 package, you must also offer their source code. Each release has it in `belfry-VERSION-sources-CPU.tar`, and
-`apt-get source SOURCE` downloads it.
+`apt-get source SOURCE` downloads it. The notice of `gcc-runtime` says where its source code is.
 {changes}
 | Package and license | Source | Used in |
 |---|---|---|

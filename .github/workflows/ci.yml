@@ -36,14 +36,15 @@ jobs:
           path: ${{ runner.temp }}/cache
           key: ci-${{ github.sha }}
           restore-keys: ci-
-      # The image is Debian 12, whose linters count, with a Node.js that the libraries support.
+      # The image is Debian 12, whose linters count.
+      - run: docker build --target toolchain --tag toolchain --file deploy/Dockerfile .
       # The extended tests make namespaces, loop devices and overlay mounts, the last of them under /tmp.
       # The checkout belongs to another user, and git must read it.
       - name: .ci/run
         run: >-
           docker run --rm --init --privileged --volume /dev:/dev --volume /tmp
           --volume "$PWD:/belfry" --volume "$RUNNER_TEMP/cache:/root/.cache" --workdir /belfry
-          --env CI --env CCACHE_MAXSIZE=2G node:20-bookworm
+          --env CI --env CCACHE_MAXSIZE=2G toolchain
           sh -c 'git config --global safe.directory "*" && .ci/run'
       - name: Make the cache readable
         run: sudo chown -R "$USER" "$RUNNER_TEMP/cache"

@@ -22,14 +22,16 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      # Debian 12 has the oldest glibc that Belfry builds with. Buildah needs --privileged to build the image.
+      # Debian 12 has the oldest glibc that Belfry builds with.
+      - run: docker build --target toolchain --tag toolchain --file deploy/Dockerfile .
+      # Buildah needs --privileged to build the image.
       # The upgrade comes first, because Debian offers only the sources of its current packages.
       # The checkout belongs to another user, and git must read the commit from it.
       - name: ./dev release
         run: >-
           docker run --rm --privileged --volume "$PWD:/belfry" --workdir /belfry
           --env GIT_CONFIG_COUNT=1 --env GIT_CONFIG_KEY_0=safe.directory --env GIT_CONFIG_VALUE_0=/belfry
-          --env GITHUB_REF_NAME debian:12
+          --env GITHUB_REF_NAME toolchain
           sh -c 'apt-get update -qq && apt-get upgrade -y -qq && ./dev release --tag "$GITHUB_REF_NAME"'
       - uses: actions/upload-artifact@v7
         with:

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "broker/config/address.h"
 #include "broker/config/topic_tables.h"
@@ -209,7 +210,7 @@ std::string ChoiceText(Member* (*)(Config&)) {
     return fmt::format("one of \"{}\"", fmt::join(Words<Member>(), "\", \""));
   } else {
     BELFRY_CHECK(false);
-    __builtin_unreachable();
+    std::unreachable();
   }
 }
 std::string ChoicesOf(const Key& key) {
@@ -278,7 +279,7 @@ std::string AllowedNonEmpty(const Key& key) {
           kListItemsMax);
   }
   BELFRY_CHECK(false);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 }  // namespace

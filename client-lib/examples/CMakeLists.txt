@@ -9,3 +9,5 @@ foreach(example hello chat_room many_topics live_dashboard graceful_shutdown awa
   endif()
 endforeach()
 target_include_directories(room_server SYSTEM PRIVATE "${ASIO_INCLUDE_DIR}")
+# GCC inlines only the operator delete of Asio's coroutine frames, and takes its free() for a mismatch.
+target_compile_options(room_server PRIVATE -Wno-mismatched-new-delete)

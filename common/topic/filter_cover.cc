@@ -2,6 +2,7 @@
 #include "common/topic/filter_cover.h"
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "common/check.h"
@@ -200,7 +201,7 @@ bool Covers(std::string_view outer, FilterView inner) {
       return false;
   }
   BELFRY_CHECK(false);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 bool Meets(std::string_view wildcard, FilterView other) {
@@ -214,7 +215,7 @@ bool Meets(std::string_view wildcard, FilterView other) {
       return MeetsPrefix(wildcard, LiteralPrefixOf(other.text).bytes);
   }
   BELFRY_CHECK(false);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 std::string Intersection(std::string_view left_text, std::string_view right_text) {

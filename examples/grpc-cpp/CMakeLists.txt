@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(belfry_grpc_example LANGUAGES CXX)
-set(CMAKE_CXX_STANDARD 17)
+set(CMAKE_CXX_STANDARD 23)
 
 find_package(belfry REQUIRED COMPONENTS grpc)
 

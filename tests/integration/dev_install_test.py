@@ -83,7 +83,7 @@ class Installing(unittest.TestCase):
         self.assertEqual(self.calls(both[:1]), [])
 
     def test_a_clang_tidy_that_is_too_old_does_not_count(self):
-        self.calls(["clang-tidy-16"])
+        self.calls(["clang-tidy-22"])
         for name in "clang-tidy", "clang-tidy-14":
             self.stub(name, NOTE)
         for name in "bash", "awk", "sed", "dirname", "id", "env":
@@ -91,7 +91,7 @@ class Installing(unittest.TestCase):
         notes = self.folder / "notes"
         subprocess.run([self.folder / "dev", "format"], env={"PATH": str(self.stubs), "NOTES": str(notes)},
                        capture_output=True, timeout=PATIENCE, check=False)
-        self.assertRegex(notes.read_text(), "apt-get install .* clang-tidy-16 ")
+        self.assertRegex(notes.read_text(), "apt-get install .* clang-tidy-22 ")
 
     def test_a_package_that_apt_lacks_is_named_and_left_to_cmake(self):
         calls = self.calls(["ccache", "libwslay-dev"], unknown=["libwslay-dev"])

@@ -150,8 +150,7 @@ class Archive(unittest.TestCase):
             self.skipTest("only an archive that is built on Debian 12 has the replacement")
         environment = {"LD_PRELOAD": replacement.name, "LD_DEBUG": "bindings", "LD_BIND_NOW": "1"}
         bindings = run(self.tree / "bin/belfryd", "--version", env=environment)
-        for library in "libcrypt.so.1", "libstdc++.so.6":
-            self.assertRegex(bindings, rf"{re.escape(library)} .* to .*{replacement.name} .*`arc4random")
+        self.assertRegex(bindings, rf"libcrypt\.so\.1 .* to .*{replacement.name} .*`arc4random")
         size = 1 << 16
         filled = ctypes.create_string_buffer(size)
         ctypes.CDLL(replacement).arc4random_buf(filled, ctypes.c_size_t(size))

@@ -62,7 +62,7 @@ class PublicHeaders(unittest.TestCase):
                     for header, line in includes.items()}
         for header, future in said.items():
             self.assertEqual(future.result(), "", f"{header} alone")
-        self.assertEqual(compile_text(shutil.which("clang++-16") or "clang++", "".join(includes.values())), "")
+        self.assertEqual(compile_text(shutil.which("clang++-22") or "clang++", "".join(includes.values())), "")
 
     def test_a_warning_is_an_error_here(self):
         self.assertNotEqual(compile_text("g++", "int f(int unused) { return 0; }\n"), "")

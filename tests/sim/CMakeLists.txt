@@ -7,7 +7,7 @@ set(belfry_precompiled "${belfry_o2_headers}")
 add_library(belfry_repeatable_store OBJECT repeatable_store.cc)
 target_include_directories(belfry_repeatable_store PRIVATE "${PROJECT_SOURCE_DIR}")
 
-# The scheduler wraps std::thread::_State, which is private from GCC 13 on.
+# The scheduler wraps std::thread::_State, which is private.
 set_source_files_properties(scheduler.cc PROPERTIES COMPILE_OPTIONS -fno-access-control SKIP_UNITY_BUILD_INCLUSION ON)
 belfry_library(belfry_scheduler SOURCES scheduler.cc DEPS belfry_common)
 # The calls that scheduler.cc takes over.

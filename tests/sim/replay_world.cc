@@ -136,7 +136,7 @@ class Publisher final : public core::AppendWaiter {
       }
     }
     BELFRY_CHECK(false);
-    __builtin_unreachable();
+    std::unreachable();
   }
   void Leave() {
     for (auto& [broker, waiter] : waiters_) broker->RemoveWaiter(waiter);

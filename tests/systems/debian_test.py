@@ -55,7 +55,7 @@ class Together(unittest.TestCase):
                      "for file in *.tgz; do tar -tf $file package/LICENSE; done")
         self.new.run("cd /shared/downloads && sha256sum --check SHA256SUMS-*")
         with tarfile.open(*downloads.glob("belfry-*-sources-*.tar")) as sources:
-            for name in "systemd", "libxcrypt", "gcc-12":
+            for name in "systemd", "libxcrypt":
                 self.assertRegex(" ".join(sources.getnames()), rf"/{name}_\S+\.orig\.tar")
 
     def test_each_opens_the_data_of_the_other(self):

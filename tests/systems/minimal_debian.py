@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A minimal Debian in build/systems, with a copy of the source tree."""
+"""A minimal Debian in build/systems, with the toolchain and a copy of the source tree."""
 import os
 import pathlib
 import resource
 import shutil
 import subprocess
 import time
+
+from conda_forge import MICROMAMBA
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDER = ROOT / "build/systems"
@@ -41,6 +43,7 @@ class MinimalDebian:
     def make(self):
         """Replaces what an earlier run left."""
         assert os.geteuid() == 0, "debootstrap needs root"
+        assert MICROMAMBA, "this test needs micromamba on the PATH"
         shutil.rmtree(self.root, ignore_errors=True)
         SHARED.mkdir(parents=True, exist_ok=True)
         self.log.unlink(missing_ok=True)
@@ -63,6 +66,8 @@ class MinimalDebian:
         for name in filter(None, listed.split("\0")):
             if os.path.lexists(ROOT / name):
                 self.copy(ROOT / name, f"belfry/{name}")
+        self.copy(os.path.realpath(MICROMAMBA), "usr/local/bin/micromamba")
+        self.run("apt-get install -y -qq --no-install-recommends ca-certificates && tools/install_toolchain.sh")
 
     def copy(self, file, place):
         (self.root / place).parent.mkdir(parents=True, exist_ok=True)

@@ -33,7 +33,8 @@ class Sources(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         licenses = folder / "belfry/licenses"
         licenses.mkdir(parents=True)
-        notices = {"a": "License: LGPL-2.1+", "b": "License: MIT", "c": "the GNU Lesser General\n Public License"}
+        notices = {"a": "License: LGPL-2.1+", "b": "License: MIT", "c": "the GNU Lesser General\n Public License",
+                   "gcc-runtime": "License: GPL-3"}
         for name, text in notices.items():
             (licenses / f"{name}.txt").write_text(text)
         rows = [f"| [{name}]({name}.txt) | `{name}=1:2-3` | bin |\n" for name in notices]

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 #include "common/check.h"
 
@@ -60,7 +61,7 @@ TopicShares::Share& TopicShares::Heaviest() {
     if (buckets_[i].first != nullptr) return *buckets_[i].first;
   }
   BELFRY_CHECK(false);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 }  // namespace belfry::core

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <cmath>
+#include <utility>
 
 #include "broker/observability/escape.h"
 #include "common/base64.h"
@@ -63,7 +64,7 @@ std::string ValueJson(const Message& message, const FieldDescriptor& field, int 
                          payload_bytes_max);
   }
   BELFRY_CHECK(false);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 std::string FieldJson(const Message& message, const FieldDescriptor& field,

@@ -195,8 +195,8 @@ void AddReach(const core::Session& session, const Subscriptions& matching, std::
       fmt::format("it subscribes to {}", ShownName(matching.front()->filter().text)));
   for (const core::Subscription* subscription : matching) {
     if (static_cast<size_t>(verdict.matching_size()) == kMatchingShown) break;
-    const v1::SubscriptionStatus& status = *verdict.add_matching() =
-        StatusOf(session, *subscription);
+    const v1::SubscriptionStatus status = StatusOf(session, *subscription);
+    *verdict.add_matching() = status;
     if (status.keys() != 0) {
       verdict.add_notes(fmt::format("{} receives only messages with one of its {} selected keys",
                                     status.filter(), status.keys()));

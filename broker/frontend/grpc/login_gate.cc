@@ -111,7 +111,7 @@ Status Check(Need need, const std::shared_ptr<const rights::Login>& login) {
       return permission.Ask(Right::kAdminister, admin::kEveryTopic);
   }
   BELFRY_CHECK(false);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 // Stands in front of a handler. A request may arrive long after its call has begun, and a stream

@@ -17,7 +17,6 @@ void CatchUpPacer::Pace(GroupId group, const RaftOutput::Message& message) {
   const bool has_entries = message.kind == Kind::kLaggingAppendResponse;
   if (has_entries) turns_.erase(group);
   if (waiting == waiting_.end()) waiting = waiting_.insert(waiting, {.group = group});
-  // With a conditional expression on the left of the assignment, GCC 12 crashes under UBSan.
   std::optional<Response>& delayed = has_entries ? waiting->to_append : waiting->to_heartbeat;
   delayed = Response{message.to, std::string(message.bytes)};
   GiveTurns();

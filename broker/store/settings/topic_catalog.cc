@@ -464,7 +464,7 @@ TopicStore* TopicCatalog::StoreOf(ReplayKind kind) const {
       return disk();
   }
   BELFRY_CHECK(false);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 core::ReplayCatalog::Entry TopicCatalog::Open(std::string_view topic) {

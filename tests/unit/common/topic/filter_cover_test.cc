@@ -60,11 +60,7 @@ std::vector<std::string> AllOf(const std::vector<std::string>& words, size_t seg
     const size_t end = all.size();
     for (size_t i = begin; i < end; ++i) {
       for (const std::string& word : words) {
-        // Not by operator+: GCC 12 sees an overlap in it.
-        std::string longer = all[i];
-        longer += '.';
-        longer += word;
-        all.push_back(std::move(longer));
+        all.push_back(all[i] + '.' + word);
       }
     }
     begin = end;

@@ -243,7 +243,7 @@ TEST(Reactor, AnotherThreadDoesWhatItHasLeftWhileTheLoopWaits) {
   // Once at least the loop waits.
   bool here = false;
   const Instant end = Soon();
-  for (int wanted = 1; !here && std::chrono::steady_clock::now() < end; ++wanted) {
+  while (!here && std::chrono::steady_clock::now() < end) {
     drain.wanted = true;
     const uint64_t turns = reactor.turns();
     reactor.DrainHere();
