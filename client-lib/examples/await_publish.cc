@@ -13,15 +13,17 @@
 
 using Kind = belfry::PublishResult::Kind;
 
-// The smallest coroutine type there is: begins at once, and goes by itself. Yours will do as well.
-struct Task {
+// A minimal coroutine type. It starts suspended: GCC 16 touches a coroutine's frame until the call
+// returns, and by then the client's thread might have resumed it.
+struct [[nodiscard]] Task {
   struct promise_type {
-    Task get_return_object() { return {}; }
-    std::suspend_never initial_suspend() noexcept { return {}; }
+    Task get_return_object() { return {std::coroutine_handle<promise_type>::from_promise(*this)}; }
+    std::suspend_always initial_suspend() noexcept { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }
     void return_void() {}
     void unhandled_exception() { std::terminate(); }
   };
+  std::coroutine_handle<> start;
 };
 
 Task SendOrders(belfry::Client& client, int orders, std::promise<int> done) {
@@ -51,6 +53,6 @@ int main(int argc, char** argv) {
   }
   std::promise<int> done;
   std::future<int> ok = done.get_future();
-  SendOrders(*client, 100, std::move(done));
+  SendOrders(*client, 100, std::move(done)).start();
   std::printf("%d of 100 orders published\n", ok.get());
 }

@@ -31,15 +31,16 @@
 
 namespace {
 
-// The least that a coroutine needs: it starts at once and nobody waits for it.
-struct Task {
+// A minimal coroutine type that starts suspended, as in examples/await_publish.cc.
+struct [[nodiscard]] Task {
   struct promise_type {
-    Task get_return_object() { return {}; }
-    std::suspend_never initial_suspend() { return {}; }
+    Task get_return_object() { return {std::coroutine_handle<promise_type>::from_promise(*this)}; }
+    std::suspend_always initial_suspend() { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }
     void return_void() {}
     void unhandled_exception() { std::terminate(); }
   };
+  std::coroutine_handle<> start;
 };
 
 std::unique_ptr<belfry::Client> Connect() {
@@ -183,16 +184,16 @@ TEST(Guide, PublishFromACoroutine) {
   // Those of a client that is not connected come later, on its executor.
   std::promise<std::vector<belfry::PublishResult>> promise;
   auto outcomes = promise.get_future();
-  Outcomes(*client, {"1", "2", "3"}, std::move(promise));
+  Outcomes(*client, {"1", "2", "3"}, std::move(promise)).start();
   const auto later = outcomes.get();
   ASSERT_EQ(later.size(), 3u);
   for (const auto& outcome : later) EXPECT_EQ(outcome.error.code, belfry::Error::kTimeout);
   // Those of a closed one at once.
   client->Close();
-  Greet(*client);
+  Greet(*client).start();
   promise = {};
   outcomes = promise.get_future();
-  Outcomes(*client, std::vector<std::string>(1'000, "x"), std::move(promise));
+  Outcomes(*client, std::vector<std::string>(1'000, "x"), std::move(promise)).start();
   const auto at_once = outcomes.get();
   ASSERT_EQ(at_once.size(), 1'000u);
   for (const auto& outcome : at_once) EXPECT_EQ(outcome.error.code, belfry::Error::kClientClosed);
