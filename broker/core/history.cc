@@ -21,7 +21,7 @@ template <class Function>
 auto History::AtHome(Function function) {
   return [&node = broker_.node(), reactor = broker_.self(), self = std::weak_ptr<History*>(self_),
           function = std::move(function)](auto... answer) {
-    node.control(reactor, [self, function, answer...](Broker&) {
+    node.control(reactor, [self, function, ... answer = std::move(answer)](Broker&) {
       const auto history = self.lock();
       if (history != nullptr && (*history)->MayGoOn()) function(**history, answer...);
     });
