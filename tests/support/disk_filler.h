@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
@@ -27,13 +28,18 @@ class DiskFiller {
   void FillUpTo(uint64_t free_bytes) const {
     const int fd = open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     ASSERT_GE(fd, 0) << std::strerror(errno);
-    // Others write and remove files meanwhile, so the room that was free can be gone.
+    // Others write and remove files meanwhile, so the room that was free can be gone. XFS can also
+    // refuse in one piece what it grants in smaller ones.
     int error = 0;
     int refusals = 0;
+    uint64_t piece = UINT64_MAX;
     for (uint64_t left = Free(); left > free_bytes && error == 0; left = Free()) {
       const off_t end = lseek(fd, 0, SEEK_END);
-      error = posix_fallocate(fd, end, static_cast<off_t>(left - free_bytes));
-      if (error == ENOSPC && ++refusals < kMaxRefusals) error = ftruncate(fd, end) == 0 ? 0 : errno;
+      const uint64_t bytes = std::min(left - free_bytes, piece);
+      error = posix_fallocate(fd, end, static_cast<off_t>(bytes));
+      if (error != ENOSPC || ++refusals == kMaxRefusals) continue;
+      error = ftruncate(fd, end) == 0 ? 0 : errno;
+      piece = std::max(bytes / 2, kMinPieceBytes);
     }
     close(fd);
     EXPECT_EQ(error, 0) << std::strerror(error);
@@ -42,6 +48,7 @@ class DiskFiller {
 
  private:
   static constexpr int kMaxRefusals = 100;
+  static constexpr uint64_t kMinPieceBytes = 4096;
 
   uint64_t Free() const { return std::filesystem::space(path_).available; }
 
