@@ -45,6 +45,13 @@ def with_what_they_need(wanted):
     return sorted(found)
 
 
+def redirected_libraries(files):
+    """Link: its package's library, where ldconfig has pointed the link at a newer one, such as GCC's libstdc++."""
+    versions = {found[1]: file for file in files if (found := re.fullmatch(r"(.*\.so\.\d+)\.[\d.]+", file))}
+    return {link: pathlib.Path(file).name for link, file in versions.items()
+            if link in files and str(pathlib.Path("/", link).resolve())[1:] not in files}
+
+
 def make(tar, wanted, scratch):
     """Writes a root folder with these packages, and what they need, to `tar`."""
     names = with_what_they_need(wanted)
@@ -61,7 +68,8 @@ def make(tar, wanted, scratch):
                 if path not in ("", ".", *MERGED) and not NOT_NEEDED.match(path):
                     files.add(path)
     listed = scratch / "files"
-    listed.write_text("\n".join(sorted(files)))
+    redirected = redirected_libraries(files)
+    listed.write_text("\n".join(sorted(files - redirected.keys())))
     run("tar", "-C", "/", "-cf", tar, "--no-recursion", "--ignore-failed-read", "-T", listed)
 
     own = scratch / "own"
@@ -74,4 +82,7 @@ def make(tar, wanted, scratch):
         (own / "etc" / name).write_bytes(pathlib.Path(f"/usr/share/base-passwd/{name}.master").read_bytes())
     (own / "tmp").mkdir()
     (own / "tmp").chmod(0o1777)
-    run("tar", "-C", own, "-rf", tar, "etc/passwd", "etc/group", slim, "var/lib/dpkg/status", "tmp")
+    for link, library in redirected.items():
+        (own / link).parent.mkdir(parents=True, exist_ok=True)
+        (own / link).symlink_to(library)
+    run("tar", "-C", own, "-rf", tar, "etc/passwd", "etc/group", slim, "var/lib/dpkg/status", "tmp", *redirected)

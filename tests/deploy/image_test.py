@@ -38,7 +38,7 @@ class Image:
         (package,) = PACKAGES.glob("belfry_*.deb")
         needs = [choices[0] for choices in debian_image.names_in(run("dpkg-deb", "-f", package, "Depends"))]
         # What it installs is there already, because nothing is fetched.
-        installs = re.search(r"apt-get install (.*?) &&", DOCKERFILE, re.DOTALL).group(1)
+        installs = re.findall(r"apt-get install (.*?) &&", DOCKERFILE, re.DOTALL)[-1]
         names = [word for word in installs.replace("\\\n", " ").split() if re.fullmatch(r"[a-z][a-z0-9.+-]+", word)]
         debian_image.make(folder / "debian.tar", ["apt", *names, *needs], folder)
         base = self.buildah("from", "scratch")
