@@ -151,7 +151,9 @@ def lint_cpp(files: list[pathlib.Path], flags: tuple[str, ...]) -> str:
     with tempfile.TemporaryDirectory() as folder:
         main_file = pathlib.Path(folder) / "main.cc"
         main_file.write_text("".join(f'#include "{name}"\n' for name in names))
-        said += complaints(CLANG_TIDY, "--quiet", f"--config-file={ROOT}/.clang-tidy",
+        # The build reports deprecations. Clang would also report those in RapidCheck's templates.
+        said += complaints(CLANG_TIDY, "--extra-arg=-Wno-deprecated-declarations",
+                           "--quiet", f"--config-file={ROOT}/.clang-tidy",
                            f"--header-filter=({'|'.join(map(re.escape, names))})$", str(main_file), "--", *flags)
     if not said:
         PASSED.mkdir(parents=True, exist_ok=True)

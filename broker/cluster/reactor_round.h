@@ -16,7 +16,7 @@ namespace belfry::cluster {
 
 // `ask(broker, answer)` calls `answer` once, at any time. `done` gets the answers in any order.
 template <class Answer, class Ask>
-void AskReactors(core::Node& node, Ask ask, std::function<void(std::vector<Answer>)> done) {
+void AskReactors(core::Node& node, const Ask& ask, std::function<void(std::vector<Answer>)> done) {
   const auto answers = std::make_shared<std::vector<Answer>>();
   const std::function<void(Answer)> answer = [&node, answers, done = std::move(done)](Answer one) {
     node.control(0, [&node, answers, done, one = std::move(one)](core::Broker&) mutable {

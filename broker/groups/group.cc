@@ -151,7 +151,7 @@ void Group::FinishLoading() {
     const auto creator = std::find_if(waiting_.begin(), waiting_.end(), MayCreate);
     if (creator == waiting_.end()) return End(ErrorCode::kNoGroup, NoGroupText(name_));
     if (creator->kind() == v1::GroupRequest::KIND_SET && creator->start().now()) {
-      const v1::GroupRequest request = *creator;
+      const v1::GroupRequest& request = *creator;
       return AfterListing(request, {FilterKind::kWildcard, request.filter()},
                           [this, request](const auto& now) { Create(request, now.committed); });
     }

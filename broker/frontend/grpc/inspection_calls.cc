@@ -154,7 +154,7 @@ template <class Response, class Respond>
 void AskAllNodes(const ServiceContext& context, const LookQuestion& question,
                  const rpc::Responder<Response>& responder, Respond respond) {
   admin::InspectAll(context, context.broker(responder.call()->reactor()).self(), question,
-                    [responder, respond,
+                    [responder, respond = std::move(respond),
                      login = responder.call()->peer().login](const admin::OtherAnswers& nodes) {
                       admin::Permission permission(login);
                       Response response = respond(nodes, permission);

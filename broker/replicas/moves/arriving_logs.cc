@@ -374,7 +374,7 @@ void ArrivingLogs::DeleteSuperseded(store::TopicStore& log, const peer::v1::Leav
   if (answer.superseded().empty()) return;
   store::PendingChanges pending;
   for (const std::string& topic : answer.superseded()) {
-    pending.Await([&](auto done) { return log.Delete(topic, done); });
+    pending.Await([&](const auto& done) { return log.Delete(topic, done); });
   }
   pending.Wait();
   lines_.Warn("deleted restored logs of topics whose replicas are newer",

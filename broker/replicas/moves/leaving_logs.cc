@@ -99,13 +99,13 @@ peer::v1::LeavingLogs LeavingLogs::Answer(const peer::v1::LookLeaving& question)
     const Ref<const core::ReplayTopic> log = store->Find(moved.topic());
     // Keep a log that has changed since it was fetched: its new messages exist nowhere else.
     if (!log || log->epoch() != moved.epoch() || log->head() > moved.next()) continue;
-    pending.Await([&](auto done) { return store->Delete(moved.topic(), done); });
+    pending.Await([&](const auto& done) { return store->Delete(moved.topic(), done); });
   }
   const std::vector<std::string> names = Of(place, *rules, *store);
   for (const std::string& name : names) {
     const Ref<const core::ReplayTopic> log = store->Find(name);
     if (ahead || !log || log->moved_away()) continue;
-    pending.Await([&](auto done) { return store->Seal(name, done); });
+    pending.Await([&](const auto& done) { return store->Seal(name, done); });
   }
   pending.Wait();
   // Another node may lead by now, and still have logs to hand over.

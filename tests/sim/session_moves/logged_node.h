@@ -21,7 +21,8 @@ class LoggedNode final : public test::HandDrivenCluster::Extension, private core
  public:
   LoggedNode(test::HandDrivenCluster::Node& node, const std::string& topic)
       : dispatcher_(node.core.node),
-        log_(dispatcher_, node.core.clock, {.dispatcher = [](auto) {}, .readers = [](auto) {}}),
+        log_(dispatcher_, node.core.clock,
+             {.dispatcher = [](const auto&) {}, .readers = [](const auto&) {}}),
         topic_(log_.Create(topic, {.replay = ReplayKind::kMemory})) {
     node.core.node.replay = this;
     core::DestinationId id = 0;

@@ -53,7 +53,7 @@ SettingsNode::SettingsNode(test::HandDrivenCluster::Node& node, const Options& o
     seeds.push_back({.seed = seed, .addresses = {test::HandDrivenCluster::AddressOf(seed)}});
   }
   changes_->SetSeeds(std::move(seeds));
-  node.mesh->AnswerLooksBy([this](const peer::v1::LookQuestion& question, auto reply) {
+  node.mesh->AnswerLooksBy([this](const peer::v1::LookQuestion& question, const auto& reply) {
     if (!is_dead()) changes_->Answer(question.settings(), reply);
   });
   AnnounceService();

@@ -21,13 +21,14 @@ class MeshLooksTest : public MeshTest {
   MeshLooksTest() {
     town_.extend = [this](test::HandDrivenCluster::Node& one, const std::string& id) {
       if (id != "c") {
-        one.mesh->AnswerLooksBy([this, id](const peer::v1::LookQuestion& question, auto reply) {
-          answers_.push_back([text = question.session_id() + " of " + id, reply] {
-            peer::v1::LookAnswer answer;
-            answer.add_sessions()->set_session_id(text);
-            reply(std::move(answer));
-          });
-        });
+        one.mesh->AnswerLooksBy(
+            [this, id](const peer::v1::LookQuestion& question, const auto& reply) {
+              answers_.push_back([text = question.session_id() + " of " + id, reply] {
+                peer::v1::LookAnswer answer;
+                answer.add_sessions()->set_session_id(text);
+                reply(std::move(answer));
+              });
+            });
       }
       return nullptr;
     };

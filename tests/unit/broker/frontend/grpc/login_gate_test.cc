@@ -53,7 +53,7 @@ v1::ClientFrame HelloWith(const std::string& token) {
 class LoginGateTest : public testing::Test {
  protected:
   LoginGateTest()
-      : reactor_(0, node_.clock), overview_(context_, [](const auto&, auto done) {
+      : reactor_(0, node_.clock), overview_(context_, [](const auto&, const auto& done) {
           v1::Overview overview;
           for (const char* topic : {"rooms.1", "orders.eu"}) {
             overview.add_busiest_topics()->set_topic(topic);

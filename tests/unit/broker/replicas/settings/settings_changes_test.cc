@@ -74,7 +74,7 @@ class Settings final : public HandDrivenCluster::Extension,
     exchange = *std::move(opened);
     changes = std::make_unique<SettingsChanges>(*exchange);
     changes->Join(*node.mesh);
-    node.mesh->AnswerLooksBy([this](const peer::v1::LookQuestion& question, auto reply) {
+    node.mesh->AnswerLooksBy([this](const peer::v1::LookQuestion& question, const auto& reply) {
       changes->Answer(question.settings(), reply);
     });
     AnnounceService();
