@@ -92,6 +92,8 @@ class Containers(unittest.TestCase):
         cls.stage = cls.enterClassContext(processes.Stage())
         cls.image = Image(cls.stage.folder)
         run("mount", "--bind", "/dev", cls.image.root / "dev")
+        # The loader needs it to find the libraries beside a program.
+        run("mount", "-t", "proc", "proc", cls.image.root / "proc")
         cls.addClassCleanup(run, "umount", "--recursive", cls.stage.folder / "store/overlay")
 
     def start(self, *arguments):
