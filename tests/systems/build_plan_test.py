@@ -141,6 +141,10 @@ class Configuring(CMakeCase):
         self.configure("release")
         self.assertTrue(self.has_werror(), "the build directory has forgotten the setting")
 
+    def test_an_older_compiler_is_refused(self):
+        said = self.configure("release", status=1, CXX="g++ -U__GNUC__ -D__GNUC__=15")
+        self.assertRegex(said, r"Belfry needs GCC 16 or Clang 22, and \S+ is version 15\.")
+
     def test_ninja_runs_no_more_compiles_than_planned(self):
         self.configure("release", BELFRY_JOBS="3")
         self.assertIn("pool belfry\n  depth = 3\n", (self.folder / "CMakeFiles/rules.ninja").read_text())
