@@ -78,7 +78,7 @@ def load_of(commit, program):
 
 
 def compiler_options(source):
-    """A revision in C++20 gets the system's GCC, with which it was released. It has warnings with newer ones."""
+    """A revision in C++20 gets the system's GCC, with which it was released."""
     if "CMAKE_CXX_STANDARD 20" not in (source / "cmake/BelfryOptions.cmake").read_text():
         return []
     return ["-DCMAKE_C_COMPILER=/usr/bin/gcc", "-DCMAKE_CXX_COMPILER=/usr/bin/g++"]
