@@ -86,7 +86,7 @@ belfry_library(belfry_client_core
   DEPS belfry_common belfry_topic belfry_wire belfry_rpc belfry_client_proto ${CMAKE_DL_LIBS})
 target_include_directories(belfry_client_core PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/include" "${client_headers}")
 
-add_library(belfry_client SHARED src/on_load.cc src/released_calls.cc src/version.cc)
+add_library(belfry_client SHARED src/older_libstdcxx.cc src/on_load.cc src/released_calls.cc src/version.cc)
 add_library(belfry::client ALIAS belfry_client)
 target_include_directories(belfry_client
   PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include;${client_headers}>")

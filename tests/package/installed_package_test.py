@@ -67,6 +67,16 @@ class InstalledCase(unittest.TestCase):
         environment = dict(os.environ, PKG_CONFIG_PATH=str(self.library_folder / "pkgconfig"))
         return self.ok("pkg-config", *words, "belfry", env=environment).split()
 
+    def system_libstdcxx(self):
+        """A folder with the distribution's own libstdc++. The loader prefers GCC 16's."""
+        if not shutil.which("dpkg"):
+            self.skipTest("needs dpkg")
+        file = re.search(r"^.*/libstdc\+\+\.so\.6\.[\d.]+$", self.ok("dpkg", "-L", "libstdc++6"), re.MULTILINE)[0]
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=self.folder)))
+        for name in "libstdc++.so", "libstdc++.so.6":
+            (folder / name).symlink_to(file)
+        return folder
+
     def assert_works(self, program, package_version, **options):
         """It talks to a broker, and all agree on the version."""
         with Stage() as stage:
@@ -100,6 +110,13 @@ class InstalledPackage(InstalledCase):
                 OUTSIDE / "main.cc", *flags, "-o", program)
         environment = dict(os.environ, LD_LIBRARY_PATH=self.pkg_config("--variable=libdir")[0])
         self.assert_works(program, self.version, env=environment)
+
+    def test_it_loads_with_the_libstdcxx_of_the_system(self):
+        folder = self.system_libstdcxx()
+        done = run("ldd", "-r", self.library_folder / "libbelfry_client.so",
+                   env=dict(os.environ, LD_LIBRARY_PATH=str(folder)))
+        self.assertIn(f"{folder}/libstdc++.so.6", done.stdout)
+        self.assertNotRegex(done.stdout + done.stderr, "not found|undefined symbol")
 
     def test_an_older_language_is_told_what_to_do(self):
         done = run("g++", "-std=c++17", "-fsyntax-only", '-DPACKAGE_VERSION=""', OUTSIDE / "main.cc",

@@ -12,6 +12,7 @@ import unittest
 from installed_package_test import ROOT, ProgramCase
 
 RELEASES = ("66f4e1b", "63b2c2d", "99f1b71", "99d2c57", "5a70f08d")
+SYSTEM_COMPILER = "/usr/bin/g++"
 
 
 class ReleasedPrograms(ProgramCase):
@@ -26,11 +27,13 @@ class ReleasedPrograms(ProgramCase):
         return folder / "client-lib"
 
     def test_binaries(self):
-        address = self.broker()
+        """With the system's compiler and libstdc++, as the releases required."""
+        address, runtime = self.broker(), self.system_libstdcxx()
         for release in RELEASES:
             with self.subTest(release):
-                built = self.build("older_options", f"-I{self.checkout(release)}/include")
-                self.assertEqual(self.ok(self.link(built), address), "1 key value\n")
+                built = self.build("older_options", f"-I{self.checkout(release)}/include", compiler=SYSTEM_COMPILER)
+                program = self.link(built, f"-L{runtime}", f"-Wl,-rpath,{runtime}", compiler=SYSTEM_COMPILER)
+                self.assertEqual(self.ok(program, address), "1 key value\n")
 
     def test_sources(self):
         sources = {path.read_text(): path for release in RELEASES
