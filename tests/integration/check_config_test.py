@@ -11,7 +11,7 @@ import unittest
 import unittest.mock
 from pathlib import Path
 
-from processes import BIN, PATIENCE, Stage
+from processes import BIN, HAS_UBSAN, PATIENCE, Stage
 
 HASH = "31e06f7d89feb99a0e6c0affe198748c3bb5bef5e3cc92d95cb9e996197d3fc3"
 ISSUER = '[[issuers]]\nissuer = "https://login.example"\naudience = "belfry"\nkeys = "{}"\n'
@@ -163,6 +163,7 @@ class CheckConfig(unittest.TestCase):
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertIn("cannot start a thread", done.stderr)
 
+    @unittest.skipIf(HAS_UBSAN, "UBSan needs free descriptors")
     def test_a_limit_on_open_files_never_aborts_the_start(self):
         for limit in range(8, 28):
             done = subprocess.run(

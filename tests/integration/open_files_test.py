@@ -1,11 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The broker and the command under a limit on open files."""
-import os
 import subprocess
 import unittest
 
-from processes import BIN, PATIENCE, Stage
+from processes import BIN, HAS_UBSAN, PATIENCE, Stage
 
 LISTENERS = ("--set", "listen.grpc=127.0.0.1:0", "--set", "listen.http=127.0.0.1:0")
 
@@ -15,8 +14,8 @@ class OpenFiles(unittest.TestCase):
         self.stage = self.enterContext(Stage())
 
     def fails(self, limit, program, *words):
-        if "undefined" in os.environ.get("BELFRY_SANITIZER", ""):
-            self.skipTest("UBSan needs a pipe to check a type")
+        if HAS_UBSAN:
+            self.skipTest("UBSan needs free descriptors")
         done = subprocess.run(["prlimit", f"--nofile={limit}", BIN / program, *words], cwd=self.stage.folder,
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE)
         self.assertEqual(done.returncode, 1, done.stderr)

@@ -14,6 +14,8 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BIN = pathlib.Path(os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin").resolve()
 # Seconds; nothing takes this long unless it is broken.
 PATIENCE = 240 if os.environ.get("BELFRY_SANITIZER") else 60
+# UBSan needs a pipe to check a type, so a program cannot run out of file descriptors under it.
+HAS_UBSAN = "undefined" in os.environ.get("BELFRY_SANITIZER", "")
 
 
 def eventually(what, look, patience=PATIENCE):
