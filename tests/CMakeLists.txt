@@ -4,7 +4,12 @@ add_compile_options(-Og)
 # Every test program is linked in each new clone: a compiler cache keeps no programs.
 find_program(MOLD mold)
 if(MOLD)
-  add_link_options(-fuse-ld=mold)
+  # Debian 13's mold cannot parse the linker script with which GCC 16 adds libatomic.
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=mold BELFRY_MOLD_LINKS)
+  if(BELFRY_MOLD_LINKS)
+    add_link_options(-fuse-ld=mold)
+  endif()
 endif()
 # For test code that is compiled with -O2. GCC crashes on headers that were precompiled at another level, as those of a
 # sanitizer's build are.
