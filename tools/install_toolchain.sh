@@ -29,6 +29,9 @@ cpu=$(uname -m)
 # The compiler is apart, because the linker searches its folder, and must not find another OpenSSL or zlib there.
 create gcc "gxx_impl_linux-${cpu/#x86_64/64}=16"
 create programs cmake=4.4 nodejs=26
+# CMake searches its own prefix, and would build with the c-ares, Abseil and OpenSSL that these programs bring along.
+rm -rf "$folder"/programs/{include,lib/cmake,lib/pkgconfig}
+find "$folder/programs/lib" -maxdepth 1 \( -type l -name '*.so' -o -name '*.a' \) -delete
 
 # The compiler uses the system's C library and its multiarch folders. Its own specs would give each program an RPATH.
 tool=$folder/gcc/bin/$cpu-conda-linux-gnu
