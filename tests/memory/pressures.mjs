@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { belfry, eventually, HOST } from '../../client-lib/node/test/stage.mjs';
 import { PATIENCE_MS } from '../integration/node/support.mjs';
 import { dial, eventStream, LISTENERS, TOPIC } from './listeners.mjs';
-import { MiB, Site } from './site.mjs';
+import { MiB, PRESSURE_MS, Site } from './site.mjs';
 
 const noise = randomBytes(4 * MiB);
 const payloadOf = (number, bytes) => noise.subarray(number % MiB, number % MiB + bytes);
@@ -25,7 +25,8 @@ async function each(count, atOnce, step) {
 
 /** Resolves to false if the call is worth repeating. A culprit may be refused. */
 const isTaken = call => call.then(() => true, error => (error.retryable || error.published === 'unknown' ? false : Promise.reject(error)));
-const insist = call => eventually('the node takes the write', () => isTaken(call()));
+/** Writers that share a client race for its in-flight limit, and one may lose until the others have finished. */
+const insist = call => eventually('the node takes the write', () => isTaken(call()), PRESSURE_MS);
 
 /** Stores messages and entries in persistent topics, twice the limit in all. */
 const writes = (bytes, atOnce, publishers = 1) => async site => {

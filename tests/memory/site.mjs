@@ -10,6 +10,8 @@ import { belfry, eventually, HOST, Stage } from '../../client-lib/node/test/stag
 import { bin, freePorts, PATIENCE_MS } from '../integration/node/support.mjs';
 
 export const MiB = 1 << 20;
+/** The longest that a pressure may last. */
+export const PRESSURE_MS = 5 * PATIENCE_MS;
 
 // The rows write gigabytes, which would hold up the syncs of all other tests.
 const memoryFiles = statfsSync('/dev/shm');
@@ -74,7 +76,7 @@ export class Site extends Stage {
       for (const bystander of bystanders) await bystander.publish();
       if (this.#culprits.length > 0) unsent = Math.max(unsent, unsentBytes(this.nodes[0]));
       return isLast;
-    }, 5 * PATIENCE_MS);
+    }, PRESSURE_MS);
     try {
       await Promise.all([watching, pressure(this).finally(() => (isOver = true))]);
     } finally {
