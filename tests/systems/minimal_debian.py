@@ -59,6 +59,10 @@ class MinimalDebian:
         (self.root / "etc/dpkg/dpkg.cfg.d/no-syncs").write_text("force-unsafe-io\n")
         # What a system's installer and its network's administrator provide.
         shutil.copy("/etc/hosts", self.root / "etc")
+        if self.version == 12:
+            # Clang 22 is only there.
+            (self.root / "etc/apt/sources.list.d/security.list").write_text(
+                "deb http://deb.debian.org/debian-security bookworm-security main\n")
         for file in pathlib.Path("/usr/local/share/ca-certificates").glob("*.crt"):
             self.copy(file, file.relative_to("/"))
         listed = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], cwd=ROOT,
