@@ -11,7 +11,11 @@ function pass(client, [address, ...others]) {
   const [host, port] = address.split(":");
   const tryNext = () => pass(client, others);
   const node = connect({ host, port, noDelay: true }).once("error", tryNext);
-  node.once("connect", () => pipeline(client, node.off("error", tryNext), client, () => node.destroy()));
+  node.once("connect", () => {
+    // pipeline() throws if the client has left meanwhile.
+    if (client.destroyed) return node.destroy();
+    pipeline(client, node.off("error", tryNext), client, () => node.destroy());
+  });
 }
 
 const server = createServer({ noDelay: true }, (client) => pass(client.on("error", () => {}), process.argv.slice(2)));

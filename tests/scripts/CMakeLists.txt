@@ -119,7 +119,7 @@ set_tests_properties(cluster_nodes moving_topics replicated_topics PROPERTIES CO
 belfry_node_tests(tests/fleet js_fleet_ TIER extended planned)
 belfry_node_tests(tests/memory memory_ TIER extended cluster single tls)
 belfry_script_timeout(900 memory_cluster memory_single memory_tls)
-belfry_node_tests(tests/integration/pusher pusher_ TIER extended failover frames operation strained)
+belfry_node_tests(tests/integration/pusher pusher_ TIER extended balancer failover frames operation strained)
 belfry_node_tests(client-lib/node/test node_client_ TIER extended held-faults package)
 belfry_node_tests(client-lib/socketio/test socketio_adapter_ TIER extended limits outages parity traffic)
 belfry_python_client_tests(TIER extended faults growth package)

@@ -398,8 +398,12 @@ test("it works under a proxy's path prefix", async (t) => {
     if (!asked.url.startsWith("/ops/belfry/")) return outside.push(asked.url), response.writeHead(404).end();
     // As nginx does, it replaces the host.
     const headers = { ...asked.headers, host: new URL(node.url).host };
-    pipeline(asked, request(node.url + asked.url.slice("/ops/belfry/".length), { method: asked.method, headers }, (answer) =>
-      pipeline(answer, response.writeHead(answer.statusCode, answer.headers), () => {})), () => {});
+    const onAnswer = (answer) => {
+      // pipeline() throws if the browser has left meanwhile.
+      if (response.destroyed) return answer.destroy();
+      pipeline(answer, response.writeHead(answer.statusCode, answer.headers), () => {});
+    };
+    pipeline(asked, request(node.url + asked.url.slice("/ops/belfry/".length), { method: asked.method, headers }, onAnswer), () => {});
   });
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   t.after(() => (proxy.close(), proxy.closeAllConnections()));
