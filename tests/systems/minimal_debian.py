@@ -60,9 +60,10 @@ class MinimalDebian:
         # What a system's installer and its network's administrator provide.
         shutil.copy("/etc/hosts", self.root / "etc")
         if self.version == 12:
-            # Clang 22 is only there.
+            # Clang 22 is only in the security archive, which is beside the one that debootstrap has configured.
+            _, mirror, suite, _ = (self.root / "etc/apt/sources.list").read_text().split()
             (self.root / "etc/apt/sources.list.d/security.list").write_text(
-                "deb http://deb.debian.org/debian-security bookworm-security main\n")
+                f"deb {mirror}-security {suite}-security main\n")
         for file in pathlib.Path("/usr/local/share/ca-certificates").glob("*.crt"):
             self.copy(file, file.relative_to("/"))
         listed = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"], cwd=ROOT,
