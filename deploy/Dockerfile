@@ -5,11 +5,11 @@
 #   docker build -t belfry -f deploy/Dockerfile .
 #
 # docs/operate/containers.md explains how to run it. Debian 12's docker.io has no BuildKit, so this file must not
-# depend on BuildKit features.
+# depend on BuildKit features. Podman has no default registry, so each image is named with its own.
 
 # Debian 12 with the compiler, CMake and Node.js that Belfry needs. The workflows also run in it.
-FROM debian:12 AS toolchain
-COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+FROM docker.io/library/debian:12 AS toolchain
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 COPY tools/install_toolchain.sh /
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git && /install_toolchain.sh
 
@@ -21,19 +21,20 @@ RUN cd /belfry && ./dev package
 FROM scratch AS package
 COPY --from=source /belfry/build/belfry_*.deb /
 
-FROM debian:12-slim
+FROM docker.io/library/debian:12-slim
 # The UID is fixed so that the ownership of volumes stays valid across images.
 RUN useradd --uid 7450 --user-group --no-create-home --home-dir /var/lib/belfry --shell /usr/sbin/nologin belfry && \
     install -d -m 0700 -o belfry -g belfry /var/lib/belfry /run/belfry
 COPY --from=package /belfry_*.deb /package/
 # The broker needs ca-certificates to fetch the keys of identity providers. The health check needs wget.
+# fly/fly.toml needs socat.
 # The slim image's dpkg leaves out /usr/share/doc, which has the third-party notices.
 # The default listen address is loopback, which is unreachable from outside the container.
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get upgrade -y -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       -o 'Dpkg::Options::=--path-include=/usr/share/doc/belfry/*' \
-      /package/belfry_*.deb ca-certificates wget && \
+      /package/belfry_*.deb ca-certificates socat wget && \
     rm -rf /package /var/lib/apt/lists/* && \
     sed -i '/^\[listen]/,/^\[/ s/^#grpc = .*/grpc = "0.0.0.0:7450"/' /etc/belfry/belfry.toml
 

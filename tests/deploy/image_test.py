@@ -67,6 +67,14 @@ class Dockerfile(unittest.TestCase):
         self.assertLessEqual(set(flags), {"from", "chown"})
         self.assertNotRegex(DOCKERFILE, r"(?m)^# *syntax *=|^(RUN|COPY|ADD).*<<")
 
+    def test_images_are_named_with_their_registry(self):
+        """Podman has no default registry."""
+        stages = {"scratch", *re.findall(r"^FROM \S+ AS (\S+)", DOCKERFILE, re.MULTILINE)}
+        images = set(re.findall(r"^(?:FROM |COPY --from=)(\S+)", DOCKERFILE, re.MULTILINE)) - stages
+        self.assertTrue(images)
+        for image in images:
+            self.assertRegex(image, r"^docker\.io/[\w-]+/")
+
     def test_the_health_check_ignores_a_proxy(self):
         """Docker passes the proxies of ~/.docker/config.json to every container."""
         command = re.search(r"^HEALTHCHECK .*?CMD (.*)$", DOCKERFILE.replace("\\\n", ""), re.MULTILINE).group(1)
