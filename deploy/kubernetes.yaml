@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# A three-node cluster. Set the StatefulSet's image to the name in your registry, then run
-# `kubectl apply -f deploy/kubernetes.yaml`. docs/operate/containers.md has a production checklist.
+# A three-node cluster with TLS and users. Set the StatefulSet's image to the name in your registry, then run:
+#
+#   deploy/create-secrets.sh kubernetes NAMESPACE
+#   kubectl apply --namespace NAMESPACE -f deploy/kubernetes.yaml
+#
+# docs/operate/containers.md has a production checklist, and the steps for a cluster that runs without TLS.
 
 apiVersion: v1
 kind: ConfigMap
@@ -15,6 +19,7 @@ data:
     grpc = "0.0.0.0:7450"
     peer = "0.0.0.0:7451"
     metrics = "0.0.0.0:7453"
+    web = "0.0.0.0:7454"
 
     [io]
     # The pod has no CPU limit, so the default would be one thread per CPU of the machine.
@@ -26,20 +31,32 @@ data:
     nodes = ["belfry-0", "belfry-1", "belfry-2"]
 
     [security]
-    # Admits anyone who can reach a pod. Remove this setting when you enable TLS.
-    insecure = true
+    password_file = "/etc/belfry-logins/passwords"
+    metrics_token_file = "/etc/belfry-logins/metrics-token"
 
-    # To enable TLS, create the secrets described in docs/operate/containers.md. Then uncomment the following lines
-    # and each "scheme: HTTPS".
-    #metrics_token_file = "/etc/belfry-tls/metrics-token"
-    #[security.tls]
-    #cert = "/etc/belfry-tls/tls.crt"
-    #key = "/etc/belfry-tls/tls.key"
-    #client_ca = "/etc/belfry-tls/ca.crt"
-    #[security.peer_tls]
-    #cert = "/etc/belfry-peer-tls/tls.crt"
-    #key = "/etc/belfry-peer-tls/tls.key"
-    #ca = "/etc/belfry-peer-tls/ca.crt"
+    [security.tls]
+    cert = "/etc/belfry-tls/tls.crt"
+    key = "/etc/belfry-tls/tls.key"
+
+    [security.peer_tls]
+    cert = "/etc/belfry-peer-tls/tls.crt"
+    key = "/etc/belfry-peer-tls/tls.key"
+    ca = "/etc/belfry-peer-tls/ca.crt"
+
+    [[users]]
+    name = "admin"
+    publish = [">"]
+    subscribe = [">"]
+    read = [">"]
+    operate = [">"]
+    administer = [">"]
+
+    # Applications log in with the secret belfry-app.
+    [[users]]
+    name = "app"
+    publish = [">"]
+    subscribe = [">"]
+    read = [">"]
 
     [[topics]]
     match = "log.>"
@@ -49,7 +66,7 @@ data:
     retain_age = "7d"
     retain_bytes = "1GiB"
 ---
-# Clients connect to belfry:7450, which routes only to ready nodes.
+# Clients connect to belfry:7450, or to https://belfry:7454. This service routes only to ready nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -59,6 +76,7 @@ spec:
   selector: {app.kubernetes.io/name: belfry}
   ports:
     - {name: grpc, port: 7450, targetPort: grpc}
+    - {name: web, port: 7454, targetPort: web}
 ---
 # The nodes and Prometheus discover the pods through this headless service.
 apiVersion: v1
@@ -110,6 +128,13 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app.kubernetes.io/name: belfry}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          # DoNotSchedule would exclude machines that have no zone label.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app.kubernetes.io/name: belfry}
       containers:
         - name: belfry
           image: belfry
@@ -118,10 +143,19 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # Kubernetes 1.35 and later copy this label from the machine to the pod. Without it, the zone is empty.
+            - name: BELFRYD_NODE__ZONE
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            # For `kubectl exec belfry-0 -- belfry ...`.
+            - {name: BELFRY_SERVER, value: "localhost:7450"}
+            - {name: BELFRY_TLS_CA, value: /etc/belfry-tls/ca.crt}
+            - {name: BELFRY_USER, value: admin}
+            - {name: BELFRY_PASSWORD_FILE, value: /etc/belfry-logins/admin.password}
           ports:
             - {name: grpc, containerPort: 7450}
             - {name: peer, containerPort: 7451}
             - {name: metrics, containerPort: 7453}
+            - {name: web, containerPort: 7454}
           resources:
             requests: {cpu: "1", memory: 2Gi}
             # The broker uses at most half of this limit (limits.memory).
@@ -135,14 +169,14 @@ spec:
             httpGet:
               path: /healthz
               port: metrics
-              #scheme: HTTPS
+              scheme: HTTPS
             periodSeconds: 2
             failureThreshold: 1800
           livenessProbe:
             httpGet:
               path: /healthz
               port: metrics
-              #scheme: HTTPS
+              scheme: HTTPS
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
@@ -151,7 +185,7 @@ spec:
             httpGet:
               path: /readyz?copies=first
               port: metrics
-              #scheme: HTTPS
+              scheme: HTTPS
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2
@@ -164,11 +198,13 @@ spec:
             - {name: config, mountPath: /etc/belfry}
             - {name: tls, mountPath: /etc/belfry-tls}
             - {name: peer-tls, mountPath: /etc/belfry-peer-tls}
+            - {name: logins, mountPath: /etc/belfry-logins}
       volumes:
         - {name: run, emptyDir: {}}
         - {name: config, configMap: {name: belfry}}
-        - {name: tls, secret: {secretName: belfry-tls, optional: true, defaultMode: 0440}}
-        - {name: peer-tls, secret: {secretName: belfry-peer-tls, optional: true, defaultMode: 0440}}
+        - {name: tls, secret: {secretName: belfry-tls, defaultMode: 0440}}
+        - {name: peer-tls, secret: {secretName: belfry-peer-tls, defaultMode: 0440}}
+        - {name: logins, secret: {secretName: belfry-logins, defaultMode: 0440}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
@@ -201,7 +237,7 @@ spec:
       ports: [{port: peer}]
     # Clients: any pod in this namespace.
     - from: [{podSelector: {}}]
-      ports: [{port: grpc}]
+      ports: [{port: grpc}, {port: web}]
     # Prometheus.
     - from:
         - {podSelector: {}}

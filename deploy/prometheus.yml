@@ -10,14 +10,22 @@ scrape_configs:
     static_configs:
       - targets: ["127.0.0.1:7452"]
 
-  # Scrapes the pods of kubernetes.yaml in the namespace "default". For TLS, uncomment the three lines below;
-  # server_name must be a name in the nodes' certificate.
+  # Scrapes the pods of kubernetes.yaml in the namespace "default". Copy both files from the directory of
+  # create-secrets.sh.
   - job_name: belfry-kubernetes
-    #scheme: https
-    #tls_config: {ca_file: /etc/prometheus/clients.pem, server_name: belfry}
-    #authorization: {credentials_file: /etc/prometheus/metrics-token}
+    scheme: https
+    tls_config: {ca_file: /etc/prometheus/clients-ca.pem, server_name: belfry}
+    authorization: {credentials_file: /etc/prometheus/metrics-token}
     dns_sd_configs:
       - names: [_metrics._tcp.belfry-nodes.default.svc.cluster.local]
     relabel_configs:
       # Use the pod name, such as belfry-0, as the instance label.
       - {source_labels: [__address__], regex: '([^.]+)\..*', target_label: instance}
+
+  # Scrapes the Machines of fly/fly.toml, from the same private network and with the same two files.
+  - job_name: belfry-fly
+    scheme: https
+    tls_config: {ca_file: /etc/prometheus/clients-ca.pem, server_name: my-belfry.internal}
+    authorization: {credentials_file: /etc/prometheus/metrics-token}
+    dns_sd_configs:
+      - {names: [my-belfry.internal], type: AAAA, port: 7453}

@@ -2,11 +2,13 @@
 // A button that notifies all browsers in all regions. Each region runs this server next to its Belfry nodes.
 //
 //   REGION=ams BELFRY_URL=belfry://127.0.0.1:7450 PORT=3000 node server.mjs
+//
+// For a cluster with its own CA, set BELFRY_CA to the CA's certificate, as PEM text or a path.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect } from 'belfry';
 
-const { REGION, FLY_REGION, HOST = '127.0.0.1', PORT = 3000 } = process.env;
+const { BELFRY_CA, REGION, FLY_REGION, HOST = '127.0.0.1', PORT = 3000 } = process.env;
 const region = REGION ?? FLY_REGION ?? 'local';
 const page = readFileSync(new URL('index.html', import.meta.url));
 const browsers = new Set();
@@ -22,7 +24,7 @@ function sendToAll(event, data) {
 }
 
 // One subscription serves all browsers of this server.
-const belfry = await connect();
+const belfry = await connect({ tls: BELFRY_CA ? { ca: BELFRY_CA } : undefined });
 await belfry.subscribe('notifications', message => sendToAll('notification', message.json()), {
   onGap: gap => sendToAll('gap', { cause: gap.cause }),
 });

@@ -123,7 +123,14 @@ def evaluate(tests):
 class Alerts(unittest.TestCase):
     def test_files_are_right(self):
         run("promtool", "check", "rules", RULES)
-        run("promtool", "check", "config", ROOT / "deploy/prometheus.yml")
+        # The jobs for Kubernetes and Fly.io name files that the user copies.
+        with tempfile.TemporaryDirectory() as folder:
+            for name in ("clients-ca.pem", "metrics-token"):
+                pathlib.Path(folder, name).touch()
+            pathlib.Path(folder, "prometheus").symlink_to(RULES.parent)
+            config = pathlib.Path(folder, "prometheus.yml")
+            config.write_text((ROOT / "deploy/prometheus.yml").read_text().replace("/etc/prometheus", folder))
+            run("promtool", "check", "config", config)
 
     def test_each_is_explained(self):
         explained = re.findall("^### (.*)$", GUIDE.read_text(), re.MULTILINE)
