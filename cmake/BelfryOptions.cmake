@@ -50,9 +50,14 @@ set(BELFRY_ALONE "" CACHE STRING "Sources that leave their batch because they ar
 # of the project that this one is a part of. The locale changes only the language of warnings.
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  # ccache does not recognise GCC behind a script named c++, and would share no precompiled header between clones.
+  set(compiler_type "")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    set(compiler_type CCACHE_COMPILERTYPE=gcc)
+  endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER
     env "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros,locale
-    "${CCACHE}")
+    ${compiler_type} "${CCACHE}")
 endif()
 # Debuggers started in the source tree find the sources by these relative paths.
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
