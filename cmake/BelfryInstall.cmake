@@ -11,6 +11,21 @@ foreach(program belfryd belfry_cli)
     install(TARGETS ${program} RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT broker)
   endif()
 endforeach()
+# To change a search path when it installs a file, CMake reserves room with empty entries, which the loader takes for the
+# current directory. So these files have their final paths from the start, and the build directory has the same layout.
+foreach(target belfryd belfry_cli belfry_client)
+  if(TARGET ${target})
+    set_target_properties(${target} PROPERTIES BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON)
+  endif()
+endforeach()
+cmake_path(SET built_libraries NORMALIZE "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${library_from_bin}")
+add_custom_target(belfry_client_link
+  COMMAND "${CMAKE_COMMAND}" -E make_directory "${built_libraries}"
+  COMMAND ln -sfr "$<TARGET_SONAME_FILE:belfry_client>" "${built_libraries}/$<TARGET_SONAME_FILE_NAME:belfry_client>"
+  VERBATIM)
+if(TARGET belfry_cli)
+  add_dependencies(belfry_cli belfry_client_link)
+endif()
 
 # What the broker loads when it keeps copies of topics.
 install(PROGRAMS "${PROJECT_BINARY_DIR}/lib/belfry/libbelfry-raft.so" DESTINATION lib/belfry COMPONENT broker)
