@@ -27,14 +27,13 @@ RUN useradd --uid 7450 --user-group --no-create-home --home-dir /var/lib/belfry 
     install -d -m 0700 -o belfry -g belfry /var/lib/belfry /run/belfry
 COPY --from=package /belfry_*.deb /package/
 # The broker needs ca-certificates to fetch the keys of identity providers. The health check needs wget.
-# fly/fly.toml needs socat.
 # The slim image's dpkg leaves out /usr/share/doc, which has the third-party notices.
 # The default listen address is loopback, which is unreachable from outside the container.
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get upgrade -y -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       -o 'Dpkg::Options::=--path-include=/usr/share/doc/belfry/*' \
-      /package/belfry_*.deb ca-certificates socat wget && \
+      /package/belfry_*.deb ca-certificates wget && \
     rm -rf /package /var/lib/apt/lists/* && \
     sed -i '/^\[listen]/,/^\[/ s/^#grpc = .*/grpc = "0.0.0.0:7450"/' /etc/belfry/belfry.toml
 

@@ -2,7 +2,7 @@
 #
 # Build from the root of the source tree, because the image includes the client library.
 
-FROM node:26-slim
+FROM docker.io/library/node:26-slim
 WORKDIR /belfry/client-lib/node
 COPY client-lib/node .
 RUN npm ci && npm run build && npm prune --omit=dev

@@ -56,7 +56,6 @@ class FlyCase(unittest.TestCase):
 
 class Settings(FlyCase):
     def belfryd(self, group, option):
-        self.platform.set_program("socat", "")  # These tests run on the machine's own network.
         words, options = self.boot(group, "148e", "syd", "volume")
         done = subprocess.run([*words, option], capture_output=True, text=True, timeout=processes.PATIENCE,
                               check=False, **options)
@@ -70,15 +69,12 @@ class Settings(FlyCase):
             config = tomllib.loads(self.belfryd(group, "--print-config"))
             self.assertEqual((config["node"]["id"], config["node"]["region"]), (f"{group}-148e", "syd"))
             self.assertEqual(config["cluster"]["seeds"], [f"{FLY['app']}.internal:7451"])
-            self.assertEqual(config["listen"]["metrics"], f"0.0.0.0:{CHECK['port']}")
+            self.assertEqual(config["listen"]["metrics"], f"[::]:{CHECK['port']}")
             self.assertFalse(config["security"]["insecure"])
 
     def test_the_volume_is_the_working_directory_of_the_image(self):
         (mount,) = FLY["mounts"]
         self.assertIn(f"\nWORKDIR {mount['destination']}\n", (ROOT / "deploy/Dockerfile").read_text())
-
-    def test_the_image_has_the_forwarder(self):
-        self.assertRegex((ROOT / "deploy/Dockerfile").read_text(), r"belfry_\*\.deb .*\bsocat\b")
 
     def test_the_cluster_has_no_public_service(self):
         self.assertFalse({"services", "http_service"} & set(FLY))
