@@ -33,9 +33,19 @@ NAME_REUSE_SECONDS_MIN = 180
 MIB = 1 << 20
 MEASURES = {"memory_mib": "memory, MiB", "disk_mib": "disk, MiB", "descriptors": "file descriptors"}
 
+# With a Pusher app, the other HTTP routes need users, and the nodes must trust each other.
 CONFIGURATION = """[listen]
 web = "127.0.0.1:0"
 redis = "127.0.0.1:0"
+[security]
+insecure = true
+[[users]]
+name = "default"
+publish = [">"]
+subscribe = [">"]
+read = [">"]
+operate = [">"]
+administer = [">"]
 [store]
 ballast = "0B"
 empty_topics = {empty_topics}

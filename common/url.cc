@@ -88,6 +88,18 @@ std::string WithoutSecrets(std::string_view text) {
   return query == std::string_view::npos ? shown : shown + "?***";
 }
 
+std::string WithoutPathOrSecrets(std::string_view text) {
+  const size_t scheme = SchemeBytes(text);
+  const size_t hosts = scheme == 0 ? 0 : scheme + kAfterScheme.size();
+  const size_t path = std::min(text.find_first_of("/?#", hosts), text.size());
+  // An @ may end a login whose password has a slash, or stand within a secret.
+  if (text.find('@', path) != std::string_view::npos) {
+    return std::string(text.substr(0, hosts)) + "***";
+  }
+  const std::string_view rest = text.substr(path);
+  return WithoutSecrets(text.substr(0, path)).append(rest.size() > 1 ? "/***" : rest);
+}
+
 std::string WordsWithoutSecrets(std::string_view text) {
   std::string shown;
   for (size_t space = 0; space != std::string_view::npos; text.remove_prefix(space + 1)) {

@@ -45,7 +45,9 @@ struct UrlHost {
 
 // For messages: a URL or a mistyped one without its login and its query.
 std::string WithoutSecrets(std::string_view text);
-// The same for each word of a message.
+// Also without its path, which can be a secret in the URL of a webhook.
+std::string WithoutPathOrSecrets(std::string_view text);
+// WithoutSecrets for each word of a message.
 std::string WordsWithoutSecrets(std::string_view text);
 
 }  // namespace belfry

@@ -85,7 +85,7 @@ LIBRARIES = {
     "xxHash": (r"xxhash\.h$", ["broker/store", "broker/replicas/disk"]),
     "prometheus-cpp": (r"prometheus/", ["broker/observability"]),
     "nlohmann-json": (r"nlohmann/", ["broker/json", "broker/auth", "broker/frontend/web"]),
-    "http-parser": (r"http_parser\.h$", ["net/http"]),
+    "llhttp": (r"llhttp\.h$", ["net/http"]),
     "zlib": (r"zlib\.h$", ["net/rpc"]),
     "zstd": (r"zstd\.h$", ["broker/cluster/wire"]),
     "liburing": (r"liburing\.h$", ["net/reactor"]),

@@ -98,7 +98,7 @@ class CheckLayers(unittest.TestCase):
                 ("rocksdb/db.h", "broker/store", "broker/cluster"),
                 ("prometheus/registry.h", "broker/observability", "broker/frontend/http"),
                 ("toml++/toml.h", "broker/config", "broker/daemon"),
-                ("http_parser.h", "net/http", "broker/frontend/web"),
+                ("llhttp.h", "net/http", "broker/frontend/web"),
                 ("spdlog/spdlog.h", "broker/observability", "common"),
                 ("asio.hpp", "tests/unit/client-lib", "net/rpc"),
                 ("grpcpp/grpcpp.h", "tests/integration", "cli"),

@@ -54,7 +54,8 @@ class PusherDemo(Tour):
         secret_file.touch(0o600)
         secret_file.write_text(self.secret)
         configuration.write_text((CHAT / "belfry.toml").read_text().replace(secret_file.name, str(secret_file)))
-        self.broker_options = ("--config", configuration)
+        # The nodes have an app, and no certificates for each other.
+        self.broker_options = ("--config", configuration, "--set", "security.insecure=true")
 
     def serve(self, name: str, *words: object) -> str:
         """Starts a program of the example on a free port. Its address."""

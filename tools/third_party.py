@@ -84,12 +84,15 @@ def copy_libraries(libraries: dict[str, pathlib.Path], prefix: pathlib.Path) -> 
 
 
 def compiled_in(directory: pathlib.Path) -> Origins:
-    """The Go packages in the Raft library, Go's runtime included, gRPC's .proto files, and header-only libraries."""
+    """The Go packages in the Raft library, Go's runtime included, gRPC's .proto files, header-only libraries, and
+    llhttp where it is compiled from its sources."""
     first_file = '{{if and .GoFiles (ne .Name "main")}}{{.Dir}}/{{index .GoFiles 0}}{{end}}'
     listed = output_of("go", "list", "-deps", "-f", first_file, cwd=build.ROOT / "broker/replicas/raft/raft_core",
                        **build.go_environment(directory))
     health = pathlib.Path(build.cached(directory, "GRPC_PROTO_ROOT"), "grpc/health/v1/health.proto")
     places = {pathlib.Path(line).resolve(): str(RAFT) for line in listed.splitlines()} | {health: "bin"}
+    if llhttp := build.cached(directory, "llhttp_SOURCE_DIR"):
+        places[pathlib.Path(llhttp, "llhttp.c")] = "bin"
     origins: Origins = defaultdict(set, {package: {"bin"} for package in HEADER_LIBRARIES})
     for file, package in packages_of(list(places)).items():
         origins[package].add(places[file])

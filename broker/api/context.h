@@ -7,6 +7,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <vector>
 
 #include "broker/auth/authenticator.h"
@@ -27,6 +28,10 @@ struct Context {
   mutable observability::RepeatedWarning refused_logins{log, clock};
   mutable observability::RepeatedWarning session_cuts{log, clock};
   mutable observability::RepeatedWarning webhook_rules{log, clock};
+  mutable observability::RepeatedWarning refused_batches{log, clock};
+  // limits.frame_bytes, and the decoded size of the batches in progress (admission.h).
+  size_t request_bytes_max = 8 << 20;
+  mutable std::atomic<size_t> admitted_bytes{0};
   // See trace_log.h.
   std::atomic<bool> log_traces{false};
   // kNodeJoining or kNodeDrained while the node serves only operators; otherwise kNone.

@@ -154,13 +154,16 @@ void KeySource::Warn(std::string_view why) {
     return failures_.Warn(
         "cannot fetch an issuer's keys, so its tokens are refused; fix issuers.keys, or save the "
         "keys to a file and point issuers.keys at it",
-        {{"issuer", issuer_}, {"address", place_}, {"why", why}});
+        {{"issuer", issuer_}, {"address", WithoutSecrets(place_)}, {"why", why}});
   }
   const auto age = std::chrono::floor<std::chrono::minutes>(clock_.Now() - *fetched);
   failures_.Warn(
       "cannot refresh an issuer's keys, so the old keys stay in effect, even revoked ones; fix "
       "issuers.keys, or save the keys to a file and point issuers.keys at it",
-      {{"issuer", issuer_}, {"address", place_}, {"why", why}, {"age", FormatDuration(age)}});
+      {{"issuer", issuer_},
+       {"address", WithoutSecrets(place_)},
+       {"why", why},
+       {"age", FormatDuration(age)}});
 }
 
 }  // namespace belfry::auth

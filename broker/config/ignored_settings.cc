@@ -10,6 +10,7 @@
 #include "broker/config/key_table.h"
 #include "broker/config/key_value.h"
 #include "broker/config/origin.h"
+#include "broker/config/peer_access.h"
 #include "broker/config/topic_tables.h"
 #include "broker/config/value_text.h"
 #include "common/topic/rule_filter.h"
@@ -33,8 +34,9 @@ void AddUnusedKeys(const Config& config, Sentences& found) {
   };
   const ListenConfig& listen = config.listen;
   unless(!listen.web.empty(), "listen.web is disabled", {"web.origins", "web.behind_proxy"});
-  unless(!listen.http.empty(), "listen.http is disabled",
-         {"console.allow_anonymous", "console.origins"});
+  unless(!listen.http.empty(), "listen.http is disabled", {"console.allow_anonymous"});
+  unless(!listen.http.empty() || !listen.metrics.empty(), "listen.http is disabled",
+         {"console.origins"});
   unless(!listen.redis.empty(), "listen.redis is disabled", {"redis.master_name"});
   // With users, it is the password of the default user on every listener.
   unless(!listen.redis.empty() || config.has_users(), "listen.redis is disabled",
@@ -44,6 +46,8 @@ void AddUnusedKeys(const Config& config, Sentences& found) {
          "no listener has a Unix socket", {"listen.socket_mode"});
   unless(!listen.peer.empty(), "listen.peer is disabled",
          {"advertise.peer", "security.peer_tls.cert", "cluster.copy_rate", "cluster.join_timeout"});
+  const std::string refusal = WhyPeersAreRefused(config);
+  unless(refusal.empty(), refusal, {"listen.peer", "advertise.peer"});
   unless(!config.node.region.empty(), "node.region is not set", {"cluster.trunks"});
   unless(config.log.level <= observability::LogLevel::kInfo, "log.level is above info",
          {"log.traces"});

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/spelling.h"
+#include "common/url.h"
 
 namespace belfry::config {
 namespace {
@@ -249,7 +250,8 @@ const Key kKeys[] = {
 
     {.name = "security.insecure", .kind = KeyKind::kBoolean,
      .field = +[](Config& c) { return &c.security.insecure; },
-     .doc = "Allow listeners on non-loopback addresses without TLS and client authentication"},
+     .doc = "Allow listeners on non-loopback addresses without TLS and client authentication, and "
+            "peers without security.peer_tls on a node that has logins"},
     {.name = "security.redis_password_file", .kind = KeyKind::kPath,
      .field = +[](Config& c) { return &c.security.redis_password_file; }, .may_be_empty = true,
      .doc = "File with the SHA-256 hash of the password that Redis clients must send"},
@@ -434,7 +436,7 @@ const Key kPusherKeys[] = {
     {.name = "pusher.webhook_url", .kind = KeyKind::kPath,
      .field = +[](Config& c) { return &c.pusher.back().webhook_url; }, .may_be_empty = true,
      .reloadable = true,
-     .doc = "URL to which webhooks are posted; empty: none"},
+     .doc = "URL to which webhooks are posted; empty: none", .shown = &WithoutPathOrSecrets},
     {.name = "pusher.webhook_events", .kind = KeyKind::kNames,
      .field = +[](Config& c) { return &c.pusher.back().webhook_events; }, .may_be_empty = true,
      .reloadable = true,
@@ -469,7 +471,7 @@ const Key kWebhookKeys[] = {
      .doc = "ID of the app in [[pusher]]"},
     {.name = "webhooks.url", .kind = KeyKind::kPath,
      .field = +[](Config& c) { return &c.webhooks.back().url; }, .reloadable = true,
-     .doc = "URL to which webhooks are posted"},
+     .doc = "URL to which webhooks are posted", .shown = &WithoutPathOrSecrets},
     {.name = "webhooks.events", .kind = KeyKind::kNames,
      .field = +[](Config& c) { return &c.webhooks.back().events; }, .may_be_empty = true,
      .reloadable = true, .doc = "Events to post, as in pusher.webhook_events; empty: all"},
@@ -517,7 +519,8 @@ std::vector<TableList> MakeTableLists() {
        .kind = KeyKind::kPath,
        .field = +[](Config& c) { return &c.issuers.back().keys; },
        .reloadable = true,
-       .doc = "The issuer's public keys: a JWKS file or its https:// URL"},
+       .doc = "The issuer's public keys: a JWKS file or its https:// URL",
+       .shown = &WithoutSecrets},
       {.name = "issuers.secret_file",
        .kind = KeyKind::kPath,
        .field = +[](Config& c) { return &c.issuers.back().secret_file; },

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -60,6 +61,8 @@ struct Key {
   // Taken over by a reload (SIGHUP) without a restart.
   bool reloadable = false;
   std::string_view doc;
+  // For a text that may hold a secret: returns what may be shown of it.
+  std::string (*shown)(std::string_view text) = nullptr;
 };
 
 // In the order of conf/belfry.toml.

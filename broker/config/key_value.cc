@@ -187,7 +187,9 @@ bool SetMember(const Key&, const Literal& literal, Enum& member) {
   return true;
 }
 
-std::string MemberText(const Key&, const std::string& member) { return Quoted(member); }
+std::string MemberText(const Key& key, const std::string& member) {
+  return Quoted(key.shown != nullptr ? key.shown(member) : member);
+}
 std::string MemberText(const Key& key, const std::vector<std::string>& member) {
   if (key.kind == KeyKind::kTexts && member.size() == 1) return Quoted(member.front());
   std::string text = "[";

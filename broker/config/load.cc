@@ -125,9 +125,16 @@ std::string Shown(const Literal& literal) {
 }
 
 Status SetKey(const std::string& where, const Key& key, const Literal& literal, Config& config) {
+  if (key.shown != nullptr && literal.text.ends_with("***")) {
+    return InvalidArgument(fmt::format(
+        "{}: {} ends with the *** by which --print-config hides a secret; give the whole URL", where,
+        key.name));
+  }
   if (SetValue(config, key, literal)) return {};
+  const bool hides = key.shown != nullptr && literal.type != Literal::Type::kStrings;
   return InvalidArgument(fmt::format("{}: {} = {} is not allowed; allowed: {}", where, key.name,
-                                     Shown(literal), AllowedValues(key)));
+                                     hides ? ShownText(key.shown(literal.text)) : Shown(literal),
+                                     AllowedValues(key)));
 }
 
 // The first entry of an element is the element itself.

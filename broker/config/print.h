@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A Config as a TOML file with every key, for --print-config: what it loads to is the same Config.
+// A Config as a TOML file with every key, for --print-config: what it loads to is the same Config,
+// unless a secret in a URL is hidden.
 // Threads: Immutable function. It cannot fail.
 #pragma once
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "broker/config/address.h"
+#include "broker/config/peer_access.h"
 #include "broker/config/topic_tables.h"
 #include "broker/config/value_text.h"
 #include "common/quantity.h"
@@ -378,6 +379,9 @@ Status Validate(const Config& config) {
         "\"127.0.0.1:7454\"");
   }
   if (Status status = ValidateReach(config); !status.ok()) return status;
+  if (const std::string why = WhyPeersAreRefused(config); config.cluster.any() && !why.empty()) {
+    return InvalidArgument("this node cannot be part of a cluster, because " + why);
+  }
   if (Status status = ValidatePorts(config); !status.ok()) return status;
   if (Status status = ValidateSockets(config.listen); !status.ok()) return status;
   return ValidateSizes(config);
@@ -407,9 +411,11 @@ std::vector<std::string> DoubtsAbout(const Config& config) {
         "web.behind_proxy = true without [[users]]: any client that the proxy lets through can "
         "publish and subscribe");
   }
+  bool warns_of_peers = config.security.insecure && PeersBypassLogins(config);
   std::vector<std::string> open;
   for (const Listener& listener : kListeners) {
     if (ValidateListener(config, listener).ok()) continue;
+    if (listener.address == &ListenConfig::peer) warns_of_peers = false;
     open.push_back(fmt::format("{} = {}", listener.key, Quoted(config.listen.*listener.address)));
   }
   if (!open.empty()) {
@@ -417,6 +423,12 @@ std::vector<std::string> DoubtsAbout(const Config& config) {
         fmt::format("security.insecure = true: any machine that can reach {} can connect without "
                     "TLS or without authentication",
                     fmt::join(open, " or ")));
+  }
+  if (warns_of_peers) {
+    doubts.push_back(
+        fmt::format("security.insecure = true: any program on this machine can join as a node at "
+                    "listen.peer = {}, and needs no login there; set security.peer_tls",
+                    Quoted(config.listen.peer)));
   }
   return doubts;
 }

@@ -14,6 +14,7 @@
 #include "broker/config/default_node_id.h"
 #include "broker/config/load.h"
 #include "broker/config/origin.h"
+#include "broker/config/peer_access.h"
 #include "broker/config/reload.h"
 #include "broker/config/validate.h"
 #include "broker/daemon/advertised_address.h"
@@ -418,7 +419,7 @@ Status Application::StartListeners(const reactor::Acceptor::Options& accept) {
     listeners_.push_back(std::move(redis));
   }
   if (!config_.listen.web.empty()) {
-    auto web = std::make_unique<WebListener>(config_, shared_, SourcesOfPusher());
+    auto web = std::make_unique<WebListener>(config_, command_line_.dev, shared_, SourcesOfPusher());
     web_ = web.get();
     listeners_.push_back(std::move(web));
   }
@@ -444,7 +445,9 @@ void Application::StartReactors() {
 
 Status Application::StartCluster() {
   const reactor::HostPort endpoint = AdvertisedAddress(config_, grpc_server_->local_address());
-  if (config_.listen.peer.empty()) {
+  const std::string refusal = config::WhyPeersAreRefused(config_);
+  if (!refusal.empty()) log_.Info(peers::kAcceptsNoPeers, {{"why", refusal}});
+  if (config_.listen.peer.empty() || !refusal.empty()) {
     if (!endpoint.any_interface()) services_.endpoints.Set({endpoint.ToString(), {}});
     return Status();
   }
@@ -516,6 +519,7 @@ void Application::FillServices() {
     shared_.reactors.push_back(&reactor->reactor());
   }
   shared_.log_traces = config_.log.traces;
+  shared_.request_bytes_max = config_.limits.frame_bytes;
   services_.brokers = shared_.brokers;
   services_.node_id = config_.node.id;
   services_.cluster_id = config_.cluster.id;

@@ -152,7 +152,7 @@ class Application {
   // Among them. Null: listen.redis, or listen.web, is empty.
   RedisListener* redis_ = nullptr;
   const WebListener* web_ = nullptr;
-  std::unique_ptr<peers::ClusterHost> cluster_;  // none: listen.peer is empty
+  std::unique_ptr<peers::ClusterHost> cluster_;  // none: listen.peer is empty, or refused
   observability::MetricsPage metrics_;
   std::unique_ptr<frontend::console::ConsoleApi> console_;   // none: listen.http is empty
   std::unique_ptr<frontend::http::HttpServer> http_server_;  // none: listen.http is empty

@@ -5,6 +5,7 @@
 
 #include "broker/auth/secret_file.h"
 #include "broker/config/address.h"
+#include "broker/config/origin.h"
 #include "broker/daemon/listener.h"
 
 namespace belfry::daemon {
@@ -29,6 +30,9 @@ Status MetricsListener::Listen(const rpc::TlsFiles& files, frontend::http::HttpS
                                OnTlsFailure on_tls_failure) {
   frontend::http::HttpServerSettings settings;
   settings.metrics_only = true;
+  const auto address = config::ParseAddress(config_.listen.metrics);
+  settings.loopback = address.ok() && config::IsLoopback(*address);
+  settings.origins = config::ValidOrigins(config_.console.origins);
   if (!config_.security.metrics_token_file.empty()) {
     const auto token = ReadToken();
     if (!token.ok()) return token.status();

@@ -10,10 +10,16 @@
 
 namespace belfry::daemon {
 
-WebListener::WebListener(const config::Config& config, const api::Context& shared,
+WebListener::WebListener(const config::Config& config, bool is_dev, const api::Context& shared,
                          frontend::pusher::Service::Sources sources)
-    : config_(config), pusher_(shared, std::move(sources)), context_{shared} {
+    : config_(config), is_dev_(is_dev), pusher_(shared, std::move(sources)), context_{shared} {
   context_.pusher = &pusher_;
+}
+
+WebListener::OtherRoutes WebListener::OtherRoutesOf(const config::Config& config) const {
+  if (config.pusher.empty() || config.web_knows_clients()) return OtherRoutes::kOpen;
+  if (!is_dev_) return OtherRoutes::kClosed;
+  return config.security.insecure ? OtherRoutes::kOpen : OtherRoutes::kLocal;
 }
 
 Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) {
@@ -24,7 +30,7 @@ Status WebListener::Listen(const reactor::Acceptor::Options& accept, const rpc::
     if (Status status = tls_.Open(files); !status.ok()) return status;
   }
   context_.has_tls = tls_.on();
-  context_.body_bytes_max = config_.limits.frame_bytes;
+  context_.other_routes = OtherRoutesOf(config_);
   context_.origins = config::ValidOrigins(config_.web.origins);
   context_.behind_proxy = config_.web.behind_proxy;
   context_.refuses_browser = [this](const rpc::PeerInfo& peer) {
@@ -40,9 +46,15 @@ StatusOr<std::function<void()>> WebListener::PrepareReload(const config::Config&
   if (!take_apps.ok()) return take_apps;
   auto take_tls = tls_.Prepare(auth::ClientTlsFiles(next));
   if (!take_tls.ok()) return take_tls;
-  return [take_apps = *std::move(take_apps), take_tls = *std::move(take_tls)] {
+  return [this, take_apps = *std::move(take_apps), take_tls = *std::move(take_tls),
+          routes = OtherRoutesOf(next)] {
+    // Streams that began while the routes were open would receive the events of the new app.
+    if (routes != OtherRoutes::kOpen && context_.other_routes.exchange(routes) != routes) {
+      server_->GoAway(Duration(0));
+    }
     take_apps();
     take_tls();
+    context_.other_routes = routes;
   };
 }
 

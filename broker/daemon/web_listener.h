@@ -19,8 +19,8 @@ namespace belfry::daemon {
 
 class WebListener final : public Listener {
  public:
-  // `config` and `shared` must outlive the listener.
-  WebListener(const config::Config& config, const api::Context& shared,
+  // `config` and `shared` must outlive the listener. `is_dev`: the node runs with --dev.
+  WebListener(const config::Config& config, bool is_dev, const api::Context& shared,
               frontend::pusher::Service::Sources sources);
 
   Status Listen(const reactor::Acceptor::Options& accept, const rpc::TlsFiles& files) override;
@@ -42,7 +42,12 @@ class WebListener final : public Listener {
   void AddMetrics(observability::MetricsPage& page) const override;
 
  private:
+  using OtherRoutes = frontend::web::WebContext::OtherRoutes;
+
+  OtherRoutes OtherRoutesOf(const config::Config& config) const;
+
   const config::Config& config_;
+  const bool is_dev_;
   auth::TlsReloader tls_{&rpc::LoadWebServerTls};
   frontend::pusher::Service pusher_;
   frontend::web::WebContext context_;

@@ -10,6 +10,7 @@
 
 #include "broker/auth/tls_files.h"
 #include "broker/config/address.h"
+#include "broker/config/peer_access.h"
 #include "broker/config/topic_tables.h"
 #include "broker/core/node_news.h"
 #include "broker/peers/clock_problems.h"
@@ -470,6 +471,21 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
     return FailedPrecondition(
         "[[topics]] cannot enable replay, because this node is in a cluster but has no "
         "cluster.seeds; set it as on the other nodes, and restart the node");
+  }
+  if (std::string refusal = config::WhyPeersAreRefused(config); !refusal.empty()) {
+    if (!refuses_peers_ && !std::ranges::all_of(view()->peers, &PeerStatus::left)) {
+      return FailedPrecondition("this node has peers, and cannot keep them, because " + refusal);
+    }
+    return [this, refusal = std::move(refusal)] {
+      if (std::exchange(refuses_peers_, true)) return;
+      log_.Info(kAcceptsNoPeers, {{"why", refusal}});
+      server_->Stop();
+      // It must not dial a node that it knows, or that has just come, either.
+      reactors_.front()->reactor().Call([this] {
+ mesh_->membership().Leave();
+ mesh_->Stop();
+ });
+    };
   }
   const auto take_settings = [this, rules = FileRulesOf(config.topics),
                               copy_rate = config.cluster.copy_rate] {

@@ -49,6 +49,9 @@ namespace belfry::peers {
 // one and is to be again, whatever its file says by now.
 std::vector<config::TopicRule> TopicsInForce(const config::Config& config);
 
+// The log line of a node for which config::WhyPeersAreRefused has a reason.
+inline constexpr std::string_view kAcceptsNoPeers = "this node accepts no peers";
+
 class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnnouncer {
  public:
   // What others see of it, as of the last tick.
@@ -106,7 +109,8 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
               std::atomic<ErrorCode>& closed);
 
   // Whether a cluster can have this configuration, and new files of security.peer_tls. What it
-  // returns puts them in force.
+  // returns puts them in force. A node without peers that gets its first login accepts none from
+  // then on.
   StatusOr<std::function<void()>> PrepareReload(const config::Config& config);
   std::vector<auth::TlsReloader*> tls() { return {&server_tls_, &client_tls_}; }
 
@@ -233,6 +237,7 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   PeerService service_;
   rpc::ServiceTable methods_;
   std::unique_ptr<rpc::Server> server_;
+  bool refuses_peers_ = false;  // since a reload; Confined to the main thread
 
   SeedResolver seeds_;
   GrpcPeerDialer dialer_;

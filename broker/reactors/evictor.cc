@@ -78,10 +78,10 @@ std::vector<size_t> QuotasFor(std::vector<Claim> claims, size_t reactors, size_t
 
 bool Evictor::Run() {
   const MemoryLevel level = budget_.level();
-  if (level == MemoryLevel::kCalm) {
-    ThrottleReads(false);
-    return false;
-  }
+  const bool was_calm = std::exchange(is_calm_, level == MemoryLevel::kCalm);
+  // Until a survey has shown who holds the memory, which takes busy reactors several turns.
+  if (is_calm_ || was_calm) ThrottleReads(!is_calm_);
+  if (is_calm_) return false;
   // Below kEvict a round evicts nothing, but it gives each reactor a turn, which ends with
   // shedding.
   const bool is_urgent = level >= MemoryLevel::kRefuseSubscribers;

@@ -72,6 +72,7 @@ class Evictor {
   const core::MemoryBudget& budget_;
   const std::vector<BrokerReactor*> reactors_;
   const Observer observer_;
+  bool is_calm_ = true;
   bool throttles_reads_ = false;
 };
 

@@ -9,8 +9,6 @@
 
 #include <utility>
 
-#include "net/rpc/gzip.h"
-
 namespace belfry::http {
 namespace {
 
@@ -48,8 +46,9 @@ StatusOr<bool> IsGzipped(const Request& request) {
   return gzipped;
 }
 
-StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max) {
-  StatusOr<std::string> plain = rpc::Gunzip(bytes, bytes_max);
+StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max,
+                             const rpc::AdmitBytes& admit) {
+  StatusOr<std::string> plain = rpc::Gunzip(bytes, bytes_max, admit);
   switch (plain.status().code()) {
     case StatusCode::kInvalidArgument:
       return InvalidArgument("the body is declared as gzip, but is not gzip or is incomplete");

@@ -9,6 +9,7 @@
 // is gone.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -53,6 +54,8 @@ class Handler {
   virtual void OnInputEnd() = 0;
   // Called when the response is cut off because the node is short of memory.
   virtual void OnEvicted() {}
+  // Returns the memory that the handler holds: what it keeps of the request, and unsent output.
+  virtual size_t held_bytes() const { return 0; }
 };
 
 class HandlerFactory {

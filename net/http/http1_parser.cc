@@ -4,87 +4,182 @@
 #include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
-#include <climits>
+#include <algorithm>
+
+#include "common/trimmed.h"
 
 namespace belfry::http {
 namespace {
 
-RequestReader& ReaderOf(http_parser* parser) { return *static_cast<RequestReader*>(parser->data); }
+// An oversized head is still parsed up to this size, because the refusal needs the Origin header.
+// Trailers and the line of a chunk have the same limit.
+constexpr size_t kLinesBytesMax =
+    2 * (RequestBuilder::kTargetBytesMax + RequestBuilder::kHeadersBytesMax);
 
-// A callback stops the parser by returning a nonzero value.
+RequestReader& ReaderOf(llhttp_t* parser) { return *static_cast<RequestReader*>(parser->data); }
+
+// A callback stops the parser by returning -1.
 int CallbackResult(bool proceeds) { return proceeds ? 0 : -1; }
 
-// The library has one limit for the whole process, for the URL and the headers together.
-[[maybe_unused]] const bool kLimitIsSet = [] {
-  http_parser_set_max_header_size(
-      2 * (RequestBuilder::kTargetBytesMax + RequestBuilder::kHeadersBytesMax));
-  return true;
-}();
+bool IsBeyondAscii(char c) { return static_cast<unsigned char>(c) >= 0x80; }
+
+std::string_view WithoutSpace(std::string_view value) { return Trimmed(value, " \t"); }
 
 }  // namespace
 
-RequestReader::RequestReader(size_t body_bytes_max) : builder_(body_bytes_max) {
-  http_parser_init(&parser_, HTTP_REQUEST);
-  parser_.data = this;
-  http_parser_settings_init(&settings_);
-  settings_.on_message_begin = [](http_parser* parser) {
-    ReaderOf(parser).in_request_ = true;
-    return 0;
-  };
-  // An oversized head is still parsed to its end, because the refusal needs the Origin header.
-  settings_.on_url = [](http_parser* parser, const char* at, size_t size) {
-    ReaderOf(parser).builder_.AddTarget({at, size});
-    return 0;
-  };
-  settings_.on_header_field = [](http_parser* parser, const char* at, size_t size) {
-    ReaderOf(parser).builder_.AddName({at, size});
-    return 0;
-  };
-  settings_.on_header_value = [](http_parser* parser, const char* at, size_t size) {
-    ReaderOf(parser).builder_.AddValue({at, size});
-    return 0;
-  };
-  settings_.on_headers_complete = [](http_parser* parser) {
-    return CallbackResult(ReaderOf(parser).OnHeaders());
-  };
-  settings_.on_body = [](http_parser* parser, const char* at, size_t size) {
-    return CallbackResult(ReaderOf(parser).builder_.AddBody({at, size}));
-  };
-  settings_.on_message_complete = [](http_parser* parser) {
-    ReaderOf(parser).has_request_ = true;
-    // Any further bytes belong to the next request.
-    http_parser_pause(parser, 1);
-    return 0;
-  };
+const llhttp_settings_t& RequestReader::Settings() {
+  static const llhttp_settings_t kSettings = [] {
+    llhttp_settings_t settings{};
+    settings.on_url = [](llhttp_t* parser, const char* at, size_t size) {
+      RequestReader& reader = ReaderOf(parser);
+      reader.builder_.AddTarget({reader.sent_ + (at - reader.parsed_), size});
+      return 0;
+    };
+    settings.on_url_complete = [](llhttp_t* parser) {
+      ReaderOf(parser).stage_ = Stage::kHeaders;
+      return 0;
+    };
+    settings.on_header_field = [](llhttp_t* parser, const char* at, size_t size) {
+      ReaderOf(parser).AddToField({at, size}, ReaderOf(parser).name_);
+      return 0;
+    };
+    settings.on_header_value = [](llhttp_t* parser, const char* at, size_t size) {
+      ReaderOf(parser).AddToField({at, size}, ReaderOf(parser).value_);
+      return 0;
+    };
+    settings.on_header_value_complete = [](llhttp_t* parser) {
+      ReaderOf(parser).EndField();
+      return 0;
+    };
+    settings.on_headers_complete = [](llhttp_t* parser) {
+      return CallbackResult(ReaderOf(parser).OnHeaders());
+    };
+    settings.on_body = [](llhttp_t* parser, const char* at, size_t size) {
+      return CallbackResult(ReaderOf(parser).OnBody({at, size}));
+    };
+    settings.on_message_complete = [](llhttp_t* parser) -> int {
+      ReaderOf(parser).stage_ = Stage::kComplete;
+      // Any further bytes belong to the next request.
+      return HPE_PAUSED;
+    };
+    return settings;
+  }();
+  return kSettings;
 }
 
-bool RequestReader::OnHeaders() {
-  builder_.SetMethod(http_method_str(static_cast<http_method>(parser_.method)));
-  if (builder_.refused()) return false;
-  if (parser_.http_major != 1) return builder_.Refuse(400, "this is not HTTP/1.0 or HTTP/1.1");
-  expects_ = builder_.request().expects_continue();
-  return parser_.content_length == ULLONG_MAX || builder_.Expect(parser_.content_length);
+RequestReader::RequestReader(size_t body_bytes_max) : builder_(body_bytes_max) {
+  llhttp_init(&parser_, HTTP_REQUEST, &Settings());
+  parser_.data = this;
 }
 
 size_t RequestReader::Read(std::string_view bytes) {
-  const size_t taken = http_parser_execute(&parser_, &settings_, bytes.data(), bytes.size());
-  const http_errno error = HTTP_PARSER_ERRNO(&parser_);
-  if (error != HPE_OK && error != HPE_PAUSED) {
-    refused_ = true;
-    builder_.Refuse(400,
-                    fmt::format("this is not an HTTP request ({})", http_errno_description(error)));
+  const size_t size = bytes.size();
+  if (stage_ == Stage::kIdle) {
+    // Empty lines may precede a request (RFC 9112, 2.2).
+    bytes.remove_prefix(std::min(bytes.find_first_not_of("\r\n"), size));
+    if (bytes.empty()) return size;
+    stage_ = Stage::kRequestLine;
   }
-  return taken;
+  // curl sends UTF-8 in a query as it was typed, and llhttp accepts only ASCII there.
+  const std::string_view line =
+      stage_ == Stage::kRequestLine ? bytes.substr(0, bytes.find('\n')) : "";
+  if (std::ranges::any_of(line, IsBeyondAscii)) {
+    std::string ascii(line);
+    std::ranges::replace_if(ascii, IsBeyondAscii, '_');
+    bytes.remove_prefix(Execute(ascii, line));
+  }
+  if (!refused_ && !bytes.empty()) bytes.remove_prefix(Execute(bytes, bytes));
+  return size - bytes.size();
 }
 
-bool RequestReader::keep_alive() const {
+size_t RequestReader::Execute(std::string_view parsed, std::string_view sent) {
+  parsed_ = unchecked_ = parsed.data();
+  sent_ = sent.data();
+  const llhttp_errno_t error = llhttp_execute(&parser_, parsed.data(), parsed.size());
+  if (error != HPE_OK && error != HPE_PAUSED) {
+    RefuseMalformed(llhttp_get_error_reason(&parser_));
+    return parsed.size();
+  }
+  const char* const end =
+      error == HPE_PAUSED ? llhttp_get_error_pos(&parser_) : parsed.data() + parsed.size();
+  CheckLines(end);
+  return static_cast<size_t>(end - parsed.data());
+}
+
+void RequestReader::AddToField(std::string_view part, std::string& text) const {
+  // Trailers are not headers (RFC 9110, 6.5.1). Beyond the limit, the builder refuses the field.
+  if (stage_ == Stage::kHeaders && text.size() <= RequestBuilder::kHeadersBytesMax) text += part;
+}
+
+void RequestReader::EndField() {
+  if (stage_ != Stage::kHeaders) return;
+  std::string name = std::exchange(name_, {});
+  const std::string value = std::exchange(value_, {});
+  absl::AsciiStrToLower(&name);
+  if (name.empty()) builder_.Refuse(400, "a header has no name");
+  builder_.AddHeader(name, value.size() > RequestBuilder::kHeadersBytesMax ? std::string_view(value)
+                                                                           : WithoutSpace(value));
+}
+
+bool RequestReader::OnHeaders() {
+  stage_ = Stage::kBody;
+  builder_.SetMethod(llhttp_method_name(static_cast<llhttp_method_t>(parser_.method)));
+  if (builder_.refused()) return false;
+  if (parser_.http_major != 1) return builder_.Refuse(400, "this is not HTTP/1.0 or HTTP/1.1");
+  const Request& request = builder_.request();
+  const auto count = [&request](std::string_view name) {
+    return std::ranges::count(request.headers, name, &std::pair<std::string, std::string>::first);
+  };
+  // A proxy might read these requests differently (RFC 9112, 3.2 and 6.1).
+  if (count("host") > 1) return RefuseMalformed("more than one Host");
+  if (count("transfer-encoding") != 0 && (is_http10() || (parser_.flags & F_CHUNKED) == 0)) {
+    return RefuseMalformed("Transfer-Encoding needs HTTP/1.1, and must end with chunked");
+  }
   // Ignoring an Upgrade header leaves the connection usable (RFC 9110, 7.8).
-  return http_should_keep_alive(&parser_) != 0 && parser_.method != HTTP_CONNECT;
+  keep_alive_ = llhttp_should_keep_alive(&parser_) != 0 && parser_.method != HTTP_CONNECT;
+  expects_ = !is_http10() && request.expects_continue();
+  return builder_.ResolveTarget() && builder_.Expect(parser_.content_length);
+}
+
+bool RequestReader::OnBody(std::string_view part) {
+  if (part.empty()) return true;
+  if (!CheckLines(part.data())) return false;
+  unchecked_ = part.data() + part.size();
+  line_bytes_ = 0;
+  last_byte_ = 0;
+  return builder_.AddBody(part);
+}
+
+// llhttp has no size limit. Before version 9, it also accepts folded lines and some bare line
+// feeds, with which a proxy could see another end of the request.
+bool RequestReader::CheckLines(const char* end) {
+  const std::string_view lines(std::exchange(unchecked_, end), end);
+  if (lines.empty()) return true;
+  const auto is_space = [](char c) { return c == ' ' || c == '\t'; };
+  bool is_sound = last_byte_ != '\n' || !is_space(lines.front());
+  for (size_t at = lines.find('\n'); at != std::string_view::npos; at = lines.find('\n', at + 1)) {
+    is_sound = is_sound && (at == 0 ? last_byte_ : lines[at - 1]) == '\r' &&
+               (at + 1 == lines.size() || !is_space(lines[at + 1]));
+  }
+  last_byte_ = lines.back();
+  line_bytes_ += lines.size();
+  if (!is_sound) return RefuseMalformed("lines must end with CRLF, and must not be folded");
+  if (line_bytes_ <= kLinesBytesMax) return true;
+  refused_ = true;
+  return builder_.Refuse(431, "the request's header lines are too long");
+}
+
+bool RequestReader::RefuseMalformed(std::string_view why) {
+  refused_ = true;
+  return builder_.Refuse(400, fmt::format("this is not an HTTP request ({})", why));
 }
 
 Request RequestReader::Take() {
-  http_parser_init(&parser_, HTTP_REQUEST);
-  in_request_ = has_request_ = expects_ = false;
+  llhttp_reset(&parser_);
+  stage_ = Stage::kIdle;
+  expects_ = false;
+  line_bytes_ = 0;
+  last_byte_ = 0;
   return builder_.Take();
 }
 
@@ -92,56 +187,62 @@ ReceivedResponse ParseResponse(std::string_view received, bool ended) {
   using Stage = ReceivedResponse::Stage;
   struct State {
     ReceivedResponse result;
-    bool in_name = false;
+    std::string name;
+    std::string value;
   } state;
-  static constexpr auto kStateOf = [](http_parser* parser) -> State& {
+  static constexpr auto kStateOf = [](llhttp_t* parser) -> State& {
     return *static_cast<State*>(parser->data);
   };
-  http_parser_settings settings{};
-  settings.on_message_begin = [](http_parser* parser) {
+  llhttp_settings_t settings{};
+  settings.on_message_begin = [](llhttp_t* parser) {
     kStateOf(parser) = {};
     return 0;
   };
-  settings.on_status = [](http_parser* parser, const char* at, size_t size) {
+  settings.on_status = [](llhttp_t* parser, const char* at, size_t size) {
     kStateOf(parser).result.reason.append(at, size);
     return 0;
   };
-  settings.on_header_field = [](http_parser* parser, const char* at, size_t size) {
-    auto& headers = kStateOf(parser).result.response.headers;
-    if (!std::exchange(kStateOf(parser).in_name, true)) headers.emplace_back();
-    headers.back().first += absl::AsciiStrToLower({at, size});
+  settings.on_header_field = [](llhttp_t* parser, const char* at, size_t size) {
+    kStateOf(parser).name = absl::AsciiStrToLower({at, size});
     return 0;
   };
-  settings.on_header_value = [](http_parser* parser, const char* at, size_t size) {
-    kStateOf(parser).in_name = false;
-    kStateOf(parser).result.response.headers.back().second.append(at, size);
+  settings.on_header_value = [](llhttp_t* parser, const char* at, size_t size) {
+    kStateOf(parser).value.append(at, size);
     return 0;
   };
-  settings.on_headers_complete = [](http_parser* parser) {
-    kStateOf(parser).result.response.status = static_cast<int>(parser->status_code);
+  settings.on_header_value_complete = [](llhttp_t* parser) {
+    auto& [result, name, value] = kStateOf(parser);
+    // Trailers are not headers.
+    if (result.stage == Stage::kHead)
+      result.response.headers.emplace_back(name, WithoutSpace(value));
+    name.clear();
+    value.clear();
+    return 0;
+  };
+  settings.on_headers_complete = [](llhttp_t* parser) {
+    kStateOf(parser).result.response.status = parser->status_code;
     if (parser->status_code >= 200) kStateOf(parser).result.stage = Stage::kBody;
     return 0;
   };
-  settings.on_body = [](http_parser* parser, const char* at, size_t size) {
+  settings.on_body = [](llhttp_t* parser, const char* at, size_t size) {
     kStateOf(parser).result.response.body.append(at, size);
     return 0;
   };
-  settings.on_message_complete = [](http_parser* parser) {
+  settings.on_message_complete = [](llhttp_t* parser) {
     if (kStateOf(parser).result.stage != Stage::kBody) return 0;
     kStateOf(parser).result.stage = Stage::kComplete;
     return CallbackResult(false);
   };
-  http_parser parser{};
-  http_parser_init(&parser, HTTP_RESPONSE);
+  llhttp_t parser{};
+  llhttp_init(&parser, HTTP_RESPONSE, &settings);
   parser.data = &state;
-  if (!received.empty()) http_parser_execute(&parser, &settings, received.data(), received.size());
+  const llhttp_errno_t error =
+      received.empty() ? HPE_OK : llhttp_execute(&parser, received.data(), received.size());
   if (state.result.stage == Stage::kComplete) return std::move(state.result);
-  if (HTTP_PARSER_ERRNO(&parser) != HPE_OK) return {.stage = Stage::kMalformed};
+  if (error != HPE_OK) return {.stage = Stage::kMalformed};
   // A body without a length ends with the connection.
-  if (ended) http_parser_execute(&parser, &settings, nullptr, 0);
+  if (ended) llhttp_finish(&parser);
   return std::move(state.result);
 }
-
-std::string_view ReasonOf(int status) { return http_status_str(static_cast<http_status>(status)); }
 
 }  // namespace belfry::http

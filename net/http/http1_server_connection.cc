@@ -51,12 +51,13 @@ void Http1ServerConnection::Take(std::string_view& bytes) {
 
 void Http1ServerConnection::SendRefusal() {
   keep_alive_ = false;
-  Write(reader_.builder().Refusal(*handlers_), false, false, connection_.output());
+  Write(reader_.builder().Refusal(*handlers_), Afterwards::kClose, /*head=*/false,
+        connection_.output());
   connection_.Send();
 }
 
 void Http1ServerConnection::Begin() {
-  takes_chunks_ = reader_.takes_chunks();
+  takes_chunks_ = !reader_.is_http10();
   keep_alive_ = reader_.keep_alive() && !one_request_;
   Request request = reader_.Take();
   is_head_ = request.method == "HEAD";
@@ -79,14 +80,19 @@ void Http1ServerConnection::SetReading(bool reading) {
 
 // ---- responses
 
+Afterwards Http1ServerConnection::afterwards() const {
+  if (!keep_alive_) return Afterwards::kClose;
+  return takes_chunks_ ? Afterwards::kKeepAlive : Afterwards::kConfirmKeepAlive;
+}
+
 void Http1ServerConnection::Answer(const Response& response) {
-  Write(response, keep_alive_, is_head_, connection_.output());
+  Write(response, afterwards(), is_head_, connection_.output());
   Finish();
 }
 
 void Http1ServerConnection::BeginStream(const Response& response) {
   if (!takes_chunks_) keep_alive_ = false;
-  http::BeginStream(response, keep_alive_, takes_chunks_, connection_.output());
+  http::BeginStream(response, afterwards(), takes_chunks_, connection_.output());
   is_streaming_ = true;
   is_head_ ? Finish() : connection_.Send();
 }
@@ -111,7 +117,7 @@ void Http1ServerConnection::EndStream() {
 
 bool Http1ServerConnection::Upgrade(const Response& response, const Opener& open) {
   if (!takes_chunks_) return false;
-  Write(response, /*keep_alive=*/true, /*head=*/true, connection_.output());
+  Write(response, Afterwards::kKeepAlive, /*head=*/true, connection_.output());
   connection_.Send();
   state_ = State::kAnswered;
   successor_ = open(connection_);
@@ -150,6 +156,10 @@ void Http1ServerConnection::OnGone() {
   if (!is_streaming_) return;
   keep_alive_ = false;
   Finish();
+}
+
+size_t Http1ServerConnection::held_bytes() const {
+  return input_.size() + reader_.held_bytes() + (handler_ == nullptr ? 0 : handler_->held_bytes());
 }
 
 bool Http1ServerConnection::Evict() {

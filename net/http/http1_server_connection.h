@@ -27,7 +27,7 @@ class Http1ServerConnection final : public stream::Talk, private Throttle, priva
   void EndInput() override;
   bool OnRoom() override;
   void OnGone() override;
-  size_t held_bytes() const override { return input_.size() + reader_.builder().held_bytes(); }
+  size_t held_bytes() const override;
   bool Evict() override;
   void GoAway() override;
   bool ending() const override { return !busy() && (!keep_alive_ || (input_ended_ && !behind())); }
@@ -45,6 +45,7 @@ class Http1ServerConnection final : public stream::Talk, private Throttle, priva
   };
 
   bool busy() const { return state_ != State::kDone; }
+  Afterwards afterwards() const;
   void Take(std::string_view& bytes);
   void Begin();
   void Finish();

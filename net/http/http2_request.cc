@@ -26,6 +26,7 @@ Http2Request::~Http2Request() {
 // ---- the request
 
 void Http2Request::OnHeader(std::string_view name, std::string_view value) {
+  if (finished_) return;  // refused within its header block
   if (name == ":method") {
     builder_.SetMethod(value);
   } else if (name == ":path") {
@@ -153,6 +154,12 @@ void Http2Request::Finish() {
   Resume();
   // Deliver destroys the handler later, because the handler may be the caller.
   Queue();
+}
+
+size_t Http2Request::held_bytes() const {
+  // The handler of a finished request is destroyed at the end of the turn.
+  const size_t of_handler = handler_ == nullptr || finished_ ? 0 : handler_->held_bytes();
+  return chain_.held_bytes() + builder_.held_bytes() + of_handler;
 }
 
 void Http2Request::Evict() {

@@ -38,7 +38,7 @@ class Http2Request final : public rpc::Http2Stream, private Responder {
   void Close(const Status& how) override;
   void Deliver() override;
   bool over() const override { return wire_closed_ && handler_ == nullptr && !queued_; }
-  size_t held_bytes() const override { return chain_.held_bytes() + builder_.held_bytes(); }
+  size_t held_bytes() const override;
   void Evict() override;
 
  private:

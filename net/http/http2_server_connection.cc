@@ -72,6 +72,12 @@ bool Http2ServerConnection::OnRoom() {
   return false;
 }
 
+bool Http2ServerConnection::Evict() {
+  if (session_.EvictLargestStream()) return true;
+  session_.Terminate(NGHTTP2_ENHANCE_YOUR_CALM);
+  return false;
+}
+
 // ---- timeouts and draining
 
 // The timer stays off while the connection only carries streamed responses.

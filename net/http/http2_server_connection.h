@@ -30,10 +30,7 @@ class Http2ServerConnection final : public stream::Talk,
   bool OnRoom() override;
   void OnTurnEnd() override;
   size_t held_bytes() const override { return session_.held_bytes(); }
-  bool Evict() override {
-    session_.EvictLargestStream();
-    return true;
-  }
+  bool Evict() override;
   void GoAway() override;
   bool ending() const override { return input_ended_ || session_.finished(); }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -43,6 +44,14 @@ struct Request {
     });
   }
   bool reads() const { return method == "GET" || method == "HEAD"; }
+  // Returns the memory that the request takes.
+  size_t held_bytes() const {
+    size_t bytes = target.size() + body.size() + headers.capacity() * sizeof(headers.front());
+    for (const auto& [name, value] : headers) bytes += name.size() + value.size();
+    return bytes;
+  }
+  // Frees the body's memory, which clear() would keep.
+  void DropBody() { std::string().swap(body); }
 };
 
 }  // namespace belfry::http

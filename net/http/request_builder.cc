@@ -5,11 +5,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
-#include <iterator>
 #include <utility>
 
+#include "common/url.h"
+#include "net/rpc/connection_limits.h"
+
 namespace belfry::http {
+namespace {
+
+// Replaces the first header with this name.
+void SetHeader(std::string_view name, std::string_view value, Request& request) {
+  auto& headers = request.headers;
+  const auto known = std::ranges::find(headers, name, &std::pair<std::string, std::string>::first);
+  (known != headers.end() ? *known : headers.emplace_back(name, "")).second = value;
+}
+
+}  // namespace
 
 std::string_view Request::Header(std::string_view lower_case_name) const {
   const auto found = std::find_if(headers.begin(), headers.end(),
@@ -47,44 +58,38 @@ bool RequestBuilder::AddTarget(std::string_view part) {
   return true;
 }
 
-bool RequestBuilder::CountHeader(size_t bytes) {
-  headers_bytes_ += bytes;
-  if (refusal_) return false;
-  return headers_bytes_ <= kHeadersBytesMax ||
-         Refuse(431, fmt::format("the headers are over {} KiB long", kHeadersBytesMax >> 10));
-}
-
-bool RequestBuilder::AddName(std::string_view part) {
-  auto& headers = request_.headers;
-  const bool is_taken = CountHeader(part.size());
-  if (!std::exchange(in_name_, true)) {
-    const bool drops_last = !is_taken && !headers.empty() && headers.back().first != "origin" &&
-                            headers.back().first != "host";
-    if (drops_last) headers.pop_back();
-    headers.emplace_back();
-  }
-  std::transform(part.begin(), part.end(), std::back_inserter(headers.back().first),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return is_taken;
-}
-
-bool RequestBuilder::AddValue(std::string_view part) {
-  constexpr size_t kRefusedValueBytesMax = 512;
-  in_name_ = false;
-  std::string& value = request_.headers.back().second;
-  const bool is_taken = CountHeader(part.size());
-  if (is_taken || value.size() + part.size() <= kRefusedValueBytesMax) value += part;
-  return is_taken;
-}
-
 bool RequestBuilder::AddHeader(std::string_view name, std::string_view value) {
-  if (name != "cookie" || !cookies_at_) {
-    if (name == "cookie") cookies_at_ = request_.headers.size();
-    AddName(name);
-    return AddValue(value);
+  auto& headers = request_.headers;
+  headers_bytes_ += name.size() + value.size() + rpc::kFieldOverheadBytes;
+  if (headers_bytes_ > kHeadersBytesMax && !refusal_) {
+    Refuse(431, fmt::format("the headers are over {} KiB long, counting {} more bytes for each",
+                            kHeadersBytesMax >> 10, rpc::kFieldOverheadBytes));
   }
-  if (!CountHeader(value.size() + 2)) return false;
-  request_.headers[*cookies_at_].second.append("; ").append(value);
+  if (refusal_) {
+    constexpr size_t kRefusedValueBytesMax = 512;
+    const bool is_needed = (name == "origin" || name == "host") && !value.empty() &&
+                           value.size() <= kRefusedValueBytesMax && request_.Header(name).empty();
+    if (is_needed) SetHeader(name, value, request_);
+    return false;
+  }
+  if (name == "cookie" && cookies_at_) {
+    headers[*cookies_at_].second.append("; ").append(value);
+    return true;
+  }
+  if (name == "cookie") cookies_at_ = headers.size();
+  headers.emplace_back(name, value);
+  return true;
+}
+
+bool RequestBuilder::ResolveTarget() {
+  if (request_.target.starts_with('/')) return true;
+  const std::optional<Url> url = Url::Split(request_.target, Url::Login::kBeforePath);
+  if (!url) return true;
+  if ((url->scheme != "http" && url->scheme != "https") || url->hosts.empty() || url->user) {
+    return Refuse(400, "the target must be a path, or an http:// or https:// URL without a login");
+  }
+  request_.target = url->rest.starts_with('/') ? url->rest : "/" + url->rest;
+  SetHeader("host", url->hosts, request_);
   return true;
 }
 
@@ -102,7 +107,6 @@ bool RequestBuilder::AddBody(std::string_view part) {
 
 Request RequestBuilder::Take() {
   headers_bytes_ = 0;
-  in_name_ = false;
   cookies_at_.reset();
   return std::exchange(request_, {});
 }

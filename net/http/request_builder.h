@@ -19,17 +19,17 @@ namespace belfry::http {
 class RequestBuilder {
  public:
   static constexpr size_t kTargetBytesMax = 64 << 10;
+  // Each header counts rpc::kFieldOverheadBytes beside its name and value.
   static constexpr size_t kHeadersBytesMax = 32 << 10;
 
   explicit RequestBuilder(size_t body_bytes_max) : body_bytes_max_(body_bytes_max) {}
 
   void SetMethod(std::string_view method) { request_.method = method; }
   bool AddTarget(std::string_view part);
-  // AddName and AddValue append a fragment of the current header's name or value.
-  bool AddName(std::string_view part);
-  bool AddValue(std::string_view part);
-  // Adds a whole header, as HTTP/2 delivers them. Joins the cookies that HTTP/2 sends separately.
+  // `name` is in lower case. Joins cookies, which HTTP/2 sends separately.
   bool AddHeader(std::string_view name, std::string_view value);
+  // Turns a target in absolute form into a path and a Host header (RFC 9112, 3.2.2).
+  bool ResolveTarget();
   // Checks the body length that the client announces.
   bool Expect(size_t body_bytes);
   bool AddBody(std::string_view part);
@@ -38,9 +38,7 @@ class RequestBuilder {
   // Refuses the request because the node is short of memory.
   void Evict() { Refuse(503, rpc::kEvicted); }
 
-  size_t held_bytes() const {
-    return request_.target.size() + headers_bytes_ + request_.body.size();
-  }
+  size_t held_bytes() const { return request_.held_bytes(); }
   const Request& request() const { return request_; }
   bool refused() const { return refusal_.has_value(); }
   // Requires refused().
@@ -50,12 +48,9 @@ class RequestBuilder {
   Request Take();
 
  private:
-  bool CountHeader(size_t bytes);
-
   const size_t body_bytes_max_;
   Request request_;
   size_t headers_bytes_ = 0;
-  bool in_name_ = false;
   std::optional<size_t> cookies_at_;
   std::optional<Response> refusal_;
 };

@@ -5,6 +5,7 @@
 // Threads: pure functions.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,11 +24,21 @@ struct Response {
   static Response Refusal(int status, std::string_view why);
 };
 
-// With `keep_alive`, another request may follow. With `head`, the body is left out.
-void Write(const Response& response, bool keep_alive, bool head, rpc::ByteChain& out);
+// What becomes of the connection after a response.
+enum class Afterwards : uint8_t {
+  kClose,
+  kKeepAlive,
+  // An HTTP/1.0 client waits for the close, unless the response confirms keep-alive.
+  kConfirmKeepAlive,
+};
 
-// Begins a response of unknown length. Write each part with WriteChunk.
-void BeginStream(const Response& response, bool keep_alive, bool chunked, rpc::ByteChain& out);
+// With `head`, the body is left out.
+void Write(const Response& response, Afterwards afterwards, bool head, rpc::ByteChain& out);
+
+// Begins a response of unknown length, which ends with the connection unless it is `chunked`. Write
+// each part with WriteChunk.
+void BeginStream(const Response& response, Afterwards afterwards, bool chunked,
+                 rpc::ByteChain& out);
 void WriteChunk(std::string_view part, bool chunked, rpc::ByteChain& out);
 void WriteChunk(const Ref<const rpc::SharedBytes>& part, bool chunked, rpc::ByteChain& out);
 void EndStream(bool chunked, rpc::ByteChain& out);

@@ -59,7 +59,7 @@ class CallStream : public Http2Stream, public Call {
   void Close(const Status& how) final;
   void Deliver() final;
   bool over() const final { return wire_closed_ && handler_ == nullptr && !queued_; }
-  size_t held_bytes() const final {
+  size_t held_bytes() const override {
     return chain_.held_bytes() + (reader_ ? reader_->held_bytes() : 0);
   }
 

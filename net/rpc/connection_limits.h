@@ -17,6 +17,9 @@
 
 namespace belfry::rpc {
 
+// What a header field counts beside its name and value (RFC 9113, 6.5.2).
+inline constexpr size_t kFieldOverheadBytes = 32;
+
 struct ConnectionLimits {
   uint32_t streams_max = 100;  // as Envoy
   uint32_t stream_window_bytes = 64 * 1024;

@@ -11,11 +11,14 @@ namespace {
 constexpr uint64_t kPrioritiesPerStream = 100;
 constexpr uint64_t kWindowUpdatesPerDataSent = 10;
 constexpr uint64_t kFreeWindowUpdates = 100;
+// A header block up to this multiple of the limit is read to its end, and refused with the reason.
+constexpr size_t kOversizeFactor = 4;
 
 }  // namespace
 
 FloodGuard::FloodGuard(const ConnectionLimits& limits)
     : churn_streams_(limits.churn_streams),
+      block_bytes_max_(kOversizeFactor * limits.metadata_bytes_max),
       resets_(limits.resets_per_second, limits.reset_burst),
       ping_(limits.controls_per_second, limits.control_burst),
       settings_(limits.controls_per_second, limits.control_burst),

@@ -8,12 +8,14 @@
 //   of ours earns one PING back,
 //     because gRPC libraries measure their bandwidth with PINGs while they receive; so does every
 //     stream, because Go's proxies send one with each reset;
-//   WINDOW_UPDATE and PRIORITY in proportion to streams opened and DATA sent, as Envoy bounds them.
+//   WINDOW_UPDATE and PRIORITY in proportion to streams opened and DATA sent, as Envoy bounds them;
+//   the decoded size of a header block, since one byte of HPACK can stand for 4 KiB.
 //
 // Threads: Confined to its connection. Fails: each method returns false once the connection must be
 // cut.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "net/reactor/token_bucket.h"
@@ -33,7 +35,14 @@ class FloodGuard {
   // is cut after another burst of resets and requests.
   enum class Resets : uint8_t { kWithinLimits, kRetire, kCut };
   [[nodiscard]] Resets OnReset(Instant now);  // RST_STREAM, received or sent; kRetire comes once
-  [[nodiscard]] bool OnHeaders() { return !retired_ || TakeGrace(); }
+  [[nodiscard]] bool OnHeaders() {
+    block_bytes_ = 0;
+    return !retired_ || TakeGrace();
+  }
+  // Of the header block that OnHeaders began. False ends only its stream.
+  [[nodiscard]] bool OnField(size_t bytes) {
+    return (block_bytes_ += bytes + kFieldOverheadBytes) <= block_bytes_max_;
+  }
   [[nodiscard]] bool OnPing(Instant now) { return ping_.Take(now); }
   [[nodiscard]] bool OnSettings(Instant now) { return settings_.Take(now); }
   [[nodiscard]] bool OnEmptyData(Instant now) { return empty_data_.Take(now); }
@@ -45,6 +54,8 @@ class FloodGuard {
   bool TakeGrace() { return --grace_ >= 0; }
 
   const uint32_t churn_streams_;
+  const size_t block_bytes_max_;
+  size_t block_bytes_ = 0;
   reactor::TokenBucket resets_;
   reactor::TokenBucket ping_;
   reactor::TokenBucket settings_;

@@ -48,7 +48,7 @@ std::string Gzip(std::string_view bytes) {
   return packed;
 }
 
-StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max) {
+StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max, const AdmitBytes& admit) {
   z_stream stream{};
   if (inflateInit2(&stream, kGzipOnly + MAX_WBITS) != Z_OK) {
     return Unavailable("there is no memory to decompress gzip");
@@ -62,8 +62,10 @@ StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max) {
     stream.avail_out = piece.size();
     const int result = inflate(&stream, Z_NO_FLUSH);
     if (result != Z_OK && result != Z_STREAM_END) return InvalidArgument("not gzip, or incomplete");
-    plain.append(piece.data(), piece.size() - stream.avail_out);
-    if (plain.size() > bytes_max) return MakeStatus(StatusCode::kOutOfRange, "too large");
+    const size_t size = piece.size() - stream.avail_out;
+    if (plain.size() + size > bytes_max) return MakeStatus(StatusCode::kOutOfRange, "too large");
+    if (Status status = admit ? admit(size) : Status(); !status.ok()) return status;
+    plain.append(piece.data(), size);
     if (result != Z_STREAM_END) continue;
     if (stream.avail_in == 0) return plain;
     // A gzip file may consist of several concatenated members (RFC 1952, 2.2).

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -16,7 +17,10 @@ namespace belfry::rpc {
 std::string Gzip(std::string_view bytes);
 
 // Fails with OUT_OF_RANGE as soon as the result exceeds `bytes_max`, and with INVALID_ARGUMENT if
-// the bytes are not gzip or are incomplete.
-StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max);
+// the bytes are not gzip or are incomplete. `admit` gets the size of each piece of the result, and
+// its failure is that of Gunzip.
+using AdmitBytes = std::function<Status(size_t)>;
+StatusOr<std::string> Gunzip(std::string_view bytes, size_t bytes_max,
+                             const AdmitBytes& admit = nullptr);
 
 }  // namespace belfry::rpc

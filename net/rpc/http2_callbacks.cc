@@ -21,13 +21,18 @@ Http2Stream* StreamOf(nghttp2_session* session, int32_t stream_id) {
 // A session whose handlers must hear nothing stops nghttp2 wherever nghttp2 can be stopped.
 int GoOn(void* user_data) { return SessionOf(user_data).silent() ? NGHTTP2_ERR_PAUSE : 0; }
 
+// Only a failure stops nghttp2 at the start or the end of a frame.
+int StopIfTerminating(void* user_data) {
+  return SessionOf(user_data).termination_due() ? NGHTTP2_ERR_CALLBACK_FAILURE : 0;
+}
+
 std::string_view View(const uint8_t* bytes, size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
 
 int OnBeginFrame(nghttp2_session*, const nghttp2_frame_hd* head, void* user_data) {
   SessionOf(user_data).OnFrameBegins(head->type, head->flags);
-  return 0;
+  return StopIfTerminating(user_data);
 }
 
 int OnBeginHeaders(nghttp2_session*, const nghttp2_frame* frame, void* user_data) {
@@ -45,6 +50,9 @@ bool Counts(const nghttp2_frame& headers, void* user_data) {
 int OnHeader(nghttp2_session* session, const nghttp2_frame* frame, const uint8_t* name,
              size_t name_bytes, const uint8_t* value, size_t value_bytes, uint8_t,
              void* user_data) {
+  if (!SessionOf(user_data).OnField(name_bytes + value_bytes)) {
+    return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  }
   if (!Counts(*frame, user_data)) return 0;
   if (Http2Stream* stream = StreamOf(session, frame->hd.stream_id)) {
     stream->OnHeader(View(name, name_bytes), View(value, value_bytes));
@@ -76,9 +84,11 @@ int OnFrameReceived(nghttp2_session* session, const nghttp2_frame* frame, void* 
     case NGHTTP2_DATA:
       if (frame->hd.length == frame->data.padlen && !(flags & NGHTTP2_FLAG_END_STREAM)) {
         SessionOf(user_data).OnEmptyData();
+        return StopIfTerminating(user_data);
       }
       break;
     case NGHTTP2_HEADERS:
+      SessionOf(user_data).OnHeaderBlockEnds();
       break;
     default:
       return 0;

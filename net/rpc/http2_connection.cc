@@ -281,11 +281,11 @@ size_t Http2Connection::held_bytes() const {
 
 size_t Http2Connection::Evict() {
   const auto self = shared_from_this();
-  if (state_ != State::kOpen || session_->held_bytes() < reactor::Accounts::kSmallBytes) {
+  if (state_ != State::kOpen || session_->held_bytes() < reactor::Accounts::kSmallBytes ||
+      !session_->EvictLargestStream()) {
     Close(ResourceExhausted(kEvicted));
     return 0;
   }
-  session_->EvictLargestStream();
   output_.Detach();
   // The output stays for now, because the call's status follows it.
   return session_->held_bytes();

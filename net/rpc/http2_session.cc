@@ -67,19 +67,22 @@ Http2Session::~Http2Session() {
 
 bool Http2Session::Receive(std::string_view bytes) {
   BELFRY_CHECK(!closed_ && !silent_);
+  if (broken_) return false;
   if (!greeted_ && !serves()) Recognise(bytes);
+  nghttp2_session* const session = native();
   receiving_ = heard_ = true;
-  const ssize_t taken = nghttp2_session_mem_recv(native(), Bytes(bytes), bytes.size());
+  const ssize_t taken = nghttp2_session_mem_recv(session, Bytes(bytes), bytes.size());
   receiving_ = false;
   TouchIfDue();
-  if (taken < 0) {
+  if (taken < 0 || termination_due_) {
     broken_ = true;
     // FLOODED: it does not read the acknowledgements that it makes us write.
     Guard(taken != NGHTTP2_ERR_FLOODED);
-    Terminate(NGHTTP2_PROTOCOL_ERROR);
+    Terminate(termination_due_.value_or(NGHTTP2_PROTOCOL_ERROR));
   } else if (silent_) {
     held_input_ = bytes.substr(static_cast<size_t>(taken));
   }
+  header_block_bytes_ = in_header_block_ ? header_block_bytes_ + bytes.size() : 0;
   return !broken_;
 }
 
@@ -155,6 +158,12 @@ void Http2Session::SendDrainGoaway() {
 }
 
 void Http2Session::Terminate(uint32_t error_code) {
+  // nghttp2 reads on after a termination inside one of its callbacks, and then fails an assertion
+  // at a malformed frame (CVE-2026-27135). Debian's backports do not cover every callback.
+  if (receiving_) {
+    if (!termination_due_) termination_due_ = error_code;
+    return;
+  }
   nghttp2_session_terminate_session(native(), error_code);
   owner_.OnWork();
 }
@@ -182,14 +191,16 @@ void Http2Session::EndStalledFinishes(Instant before) {
 }
 
 size_t Http2Session::held_bytes() const {
-  size_t bytes = 0;
+  size_t bytes = header_block_bytes_;
   for (const auto& stream : streams_) bytes += stream->held_bytes();
   return bytes;
 }
 
-void Http2Session::EvictLargestStream() {
+bool Http2Session::EvictLargestStream() {
   const auto largest = std::ranges::max_element(streams_, {}, &Http2Stream::held_bytes);
-  if (largest != streams_.end() && !closed_ && !silent_) (*largest)->Evict();
+  if (largest == streams_.end() || (*largest)->held_bytes() <= header_block_bytes_) return false;
+  if (!closed_ && !silent_) (*largest)->Evict();
+  return true;
 }
 
 bool Http2Session::MoveTo(reactor::Reactor& target) {
@@ -243,7 +254,6 @@ void Http2Session::Guard(bool within_limits) {
   cut_ = broken_ = true;
   SetTrouble("the server floods the connection");
   environment_->counters.floods_cut.fetch_add(1, std::memory_order_relaxed);
-  // From here on nghttp2 ignores what comes in, also what is left of the bytes it is working on.
   Terminate(NGHTTP2_ENHANCE_YOUR_CALM);
 }
 
@@ -260,10 +270,12 @@ void Http2Session::Recognise(std::string_view bytes) {
 
 void Http2Session::OnFrameBegins(uint8_t type, uint8_t flags) {
   const Instant now = environment_->reactor.now();
+  in_header_block_ = type == NGHTTP2_HEADERS || type == NGHTTP2_CONTINUATION;
   switch (type) {
     case NGHTTP2_RST_STREAM:
       return CountReset();
     case NGHTTP2_HEADERS:
+      header_block_bytes_ = 0;
       return Guard(guard_.OnHeaders());
     case NGHTTP2_PING:
       return Guard((flags & NGHTTP2_FLAG_ACK) != 0 || guard_.OnPing(now));

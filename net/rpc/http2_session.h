@@ -28,6 +28,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -103,7 +104,8 @@ class Http2Session {
   void SendDrainNotice();
   // Second: names the last stream taken; the connection ends with its streams.
   void SendDrainGoaway();
-  // GOAWAY that ends the connection; Receive ignores everything from here on.
+  // GOAWAY that ends the connection; Receive ignores everything from here on. Within Receive, it
+  // stops nghttp2 and takes effect when nghttp2 has returned.
   void Terminate(uint32_t error_code);
   // A client's new call. False if the server takes none (any more).
   bool Open(std::string_view path, const CallOptions& options, const HandlerFactory& make_handler);
@@ -111,9 +113,10 @@ class Http2Session {
   void EndStalledMessages(Instant before);
   // Resets the finished calls whose output has not moved since `before`.
   void EndStalledFinishes(Instant before);
-  // Of all its streams; see reactor::Account.
+  // Of all its streams, and of an unfinished header block; see reactor::Account.
   size_t held_bytes() const;
-  void EvictLargestStream();
+  // Returns false if ending a stream would not help, so that the connection must be closed.
+  [[nodiscard]] bool EvictLargestStream();
   // Lets go of the old reactor; from here on the session may go to another thread.
   void Leave();
   // On the new reactor: OnMoved, and all that waited, is due.
@@ -174,7 +177,11 @@ class Http2Session {
   ByteChain& Dropped();
 
   // For Http2Callbacks.
+  bool termination_due() const { return termination_due_.has_value(); }
   void OnFrameBegins(uint8_t type, uint8_t flags);
+  // False: the header block is far too large, and its stream must be reset.
+  bool OnField(size_t bytes) { return guard_.OnField(bytes); }
+  void OnHeaderBlockEnds() { in_header_block_ = false; }
   void OnStreamOpened(int32_t stream_id);
   void OnData(Http2Stream* stream, std::string_view bytes);
   void OnEmptyData();
@@ -216,6 +223,10 @@ class Http2Session {
   size_t partial_bytes_ = 0;
   size_t partial_messages_ = 0;
   size_t finishing_calls_ = 0;
+  // nghttp2 buffers a field until it is complete, so the input of an open header block is held.
+  size_t header_block_bytes_ = 0;
+  bool in_header_block_ = false;
+  std::optional<uint32_t> termination_due_;  // the error code of a Terminate within Receive
   std::string trouble_;
   bool requested_ = false;
   bool drain_notice_answered_ = false;

@@ -29,6 +29,7 @@ class Metadata {
   std::string_view Find(std::string_view name) const;
   // Whether "content-type" names gRPC with protobuf.
   bool OfGrpc() const;
+  size_t held_bytes() const { return bytes_.size() + entries_.size() * sizeof(Entry); }
   bool over_limit() const { return over_limit_; }
 
  private:

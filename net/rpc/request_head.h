@@ -32,6 +32,7 @@ class RequestHead {
   void Finish();
   std::optional<Refusal> Judge() const;
 
+  size_t held_bytes() const { return path_.size() + method_.size() + metadata_.held_bytes(); }
   std::string_view path() const { return path_; }
   std::optional<Duration> timeout() const { return timeout_; }
   // The first value of that name, empty if absent.

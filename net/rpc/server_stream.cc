@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <iterator>
 #include <string>
+#include <tuple>
+#include <utility>
 
 #include "net/rpc/grpc_status.h"
 #include "net/rpc/http2_callbacks.h"
@@ -29,10 +31,11 @@ bool ListsGzip(std::string_view encodings) {
 // ---- the request ----
 
 void ServerStream::OnHeader(std::string_view name, std::string_view value) {
-  head_.Add(name, value, session_.environment().limits);
+  if (!finished_) head_.Add(name, value, session_.environment().limits);
 }
 
 void ServerStream::OnHeaders() {
+  if (finished_) return;  // evicted within its header block
   head_.Finish();
   session_.environment().Count(&TrafficCounters::calls_started, 1);
   if (const auto refusal = head_.Judge()) return Refuse(*refusal);
@@ -163,6 +166,8 @@ void ServerStream::OnDeadline() {
 
 void ServerStream::Evict() {
   DropBuffers();
+  // An assignment would keep the capacity of its strings.
+  std::ignore = std::exchange(head_, {});
   const Status status = ResourceExhausted(kEvicted);
   Fail(status);
   // A call that had finished must not look complete.

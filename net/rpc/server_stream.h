@@ -27,6 +27,7 @@ class ServerStream final : public CallStream {
   void OnHeaders() override;
   void OnEndSent() override;
   void OnWireClosed(uint32_t error_code) override;
+  size_t held_bytes() const override { return CallStream::held_bytes() + head_.held_bytes(); }
   void Evict() override;
 
  private:

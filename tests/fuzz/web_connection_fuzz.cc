@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "tests/fuzz/byte_source.h"
+#include "tests/fuzz/http2_speaker.h"
 #include "tests/support/hand_driven_node.h"
 #include "tests/support/web_connection.h"
 
@@ -18,87 +19,58 @@ namespace {
 
 using belfry::test::ByteSource;
 using belfry::test::HandDrivenNode;
+using belfry::test::Http2Speaker;
 using belfry::test::WebConnection;
 
-constexpr std::string_view kPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 constexpr std::array<std::string_view, 3> kMethods = {"GET", "POST", "HEAD"};
 constexpr std::array<std::string_view, 6> kTargets = {
     "/subscribe?topic=a", "/subscribe?topic=a&topic=%3E",
     "/publish?topic=a",   "/publish",
     "/events.js",         "/fetch?topic=a"};
 
-std::string Field(std::string_view name, std::string_view value) {
-  std::string field(1, '\0');
-  for (const std::string_view text : {name, value}) {
-    field += static_cast<char>(text.size());
-    field += text;
-  }
-  return field;
+std::string Http2Fields(ByteSource& source) {
+  const std::string method = Http2Speaker::Field(":method", source.Pick(kMethods));
+  return method + Http2Speaker::Field(":scheme", "http") +
+         Http2Speaker::Field(":path", source.Pick(kTargets)) +
+         Http2Speaker::Field(":authority", "localhost");
 }
 
-std::string Frame(uint8_t type, uint8_t flags, uint32_t stream, std::string_view payload) {
-  std::string frame;
-  for (const int shift : {16, 8, 0}) frame += static_cast<char>(payload.size() >> shift);
-  frame += static_cast<char>(type);
-  frame += static_cast<char>(flags);
-  for (const int shift : {24, 16, 8, 0}) frame += static_cast<char>(stream >> shift);
-  return frame.append(payload);
+// Consumes the whole frames of the node's output.
+void CheckFrames(std::string& heard) {
+  while (heard.size() >= 9) {
+    const auto byte = [&](size_t at) { return static_cast<uint8_t>(heard[at]); };
+    const size_t size = byte(0) << 16 | byte(1) << 8 | byte(2);
+    if (heard.size() < 9 + size) return;
+    EXPECT_LE(byte(3), NGHTTP2_CONTINUATION);
+    // The node opens no stream.
+    EXPECT_TRUE(byte(8) % 2 == 1 || (byte(7) | byte(8)) == 0);
+    heard.erase(0, 9 + size);
+  }
 }
-
-class Http2Speaker {
- public:
-  explicit Http2Speaker(ByteSource& source) : source_(source) {}
-
-  std::string Say() {
-    const auto ends = static_cast<uint8_t>(source_.Below(2) * NGHTTP2_FLAG_END_STREAM);
-    const auto stream = static_cast<uint32_t>(2 * source_.Below(opened_ + 1) + 1);
-    const size_t what = source_.Below(32);
-    if (what < 12) return Request(ends);
-    if (what < 20) return Frame(NGHTTP2_DATA, ends, stream, source_.Bytes(source_.Below(100)));
-    if (what < 24) return Frame(NGHTTP2_RST_STREAM, 0, stream, std::string("\0\0\0\x08", 4));
-    if (what < 27) return Frame(NGHTTP2_WINDOW_UPDATE, 0, stream, std::string("\0\0\1\0", 4));
-    if (what < 29) return Frame(NGHTTP2_PING, 0, 0, "12345678");
-    if (what < 31) {
-      // The window of a stream: none, or some.
-      const std::string window = {0, 4, 0, 0, 0, static_cast<char>(source_.Byte())};
-      return Frame(NGHTTP2_SETTINGS, 0, 0, window);
-    }
-    return source_.Bytes(source_.Below(40));
-  }
-
-  void Hear(std::string_view bytes) {
-    heard_ += bytes;
-    while (heard_.size() >= 9) {
-      const auto byte = [&](size_t at) { return static_cast<uint8_t>(heard_[at]); };
-      const size_t size = byte(0) << 16 | byte(1) << 8 | byte(2);
-      if (heard_.size() < 9 + size) return;
-      EXPECT_LE(byte(3), NGHTTP2_CONTINUATION);
-      EXPECT_LT(byte(7) << 8 | byte(8), 2 * static_cast<int>(opened_) + 2);
-      heard_.erase(0, 9 + size);
-    }
-  }
-
- private:
-  std::string Request(uint8_t ends) {
-    const std::string block = Field(":method", source_.Pick(kMethods)) + Field(":scheme", "http") +
-                              Field(":path", source_.Pick(kTargets)) +
-                              Field(":authority", "localhost");
-    return Frame(NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS | ends,
-                 static_cast<uint32_t>(2 * opened_++ + 1), block);
-  }
-
-  ByteSource& source_;
-  size_t opened_ = 0;
-  std::string heard_;
-};
 
 std::string Http1Request(ByteSource& source) {
+  constexpr std::array<std::string_view, 8> kHeaders = {"",
+                                                        "expect: 100-continue\r\n",
+                                                        "connection: keep-alive\r\n",
+                                                        "connection: upgrade\r\nupgrade: h2c\r\n",
+                                                        "content-encoding: gzip\r\n",
+                                                        "cookie: a \r\ncookie:\r\n",
+                                                        "origin: http://localhost\r\n",
+                                                        "accept: text/event-stream\r\n"};
   std::string request(source.Pick(kMethods));
-  request.append(" ").append(source.Pick(kTargets));
-  const std::string body = source.Bytes(source.Below(20));
-  return request +
-         " HTTP/1.1\r\nhost: localhost\r\ncontent-length: " + std::to_string(body.size()) +
-         "\r\n\r\n" + body;
+  request.append(source.Below(8) == 1 ? " http://localhost" : " ").append(source.Pick(kTargets));
+  request.append(source.Below(8) == 1 ? " HTTP/1.0" : " HTTP/1.1");
+  request.append("\r\nhost: localhost\r\n").append(source.Pick(kHeaders));
+  const std::string body = source.Bytes(source.Below(10));
+  const std::string size = std::to_string(body.size());
+  request += source.Below(4) == 1 && !body.empty() ? "transfer-encoding: chunked\r\n\r\n" + size +
+                                                         ";a=b\r\n" + body + "\r\n0\r\nc: d\r\n\r\n"
+                                                   : "content-length: " + size + "\r\n\r\n" + body;
+  if (source.Below(8) == 1) {
+    const size_t at = source.Below(request.size());
+    request.insert(at, source.Bytes(source.Below(8)));
+  }
+  return request;
 }
 
 std::string Read(int client) {
@@ -115,22 +87,28 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   ByteSource source({data, size});
   {
     WebConnection connection(node);
-    Http2Speaker speaker(source);
+    Http2Speaker speaker(source, [&source] { return Http2Fields(source); });
     const bool http2 = source.Below(4) != 0;
-    std::string said(http2 ? kPreface : "");
-    if (http2) said += Frame(NGHTTP2_SETTINGS, 0, 0, "");
+    std::string said(http2 ? Http2Speaker::kPreface : "");
+    if (http2) said += Http2Speaker::Frame(NGHTTP2_SETTINGS, 0, 0, "");
+    std::string heard;
     while (!source.done()) {
       said += http2 ? speaker.Say() : Http1Request(source);
-      const size_t cut = source.Below(256) % (said.size() + 1);
+      // Frames mostly arrive together.
+      if (http2 && source.Below(4) != 0 && !source.done()) continue;
+      const size_t cut = source.Flag() ? said.size() : source.Below(256) % (said.size() + 1);
       // It may be closed already.
-      if (send(connection.client(), said.data(), cut, MSG_NOSIGNAL) < 0) break;
-      said.erase(0, cut);
-      if (source.Below(64) == 0) connection.GoAway();
+      const ssize_t sent = send(connection.client(), said.data(), cut, MSG_NOSIGNAL);
+      if (sent < 0) break;
+      said.erase(0, static_cast<size_t>(sent));
+      const size_t event = source.Below(64);
+      if (event == 0) connection.GoAway();
+      if (event == 1) connection.Evict();
       connection.Turn();
       node.Settle();
       connection.Turn();
-      const std::string heard = Read(connection.client());
-      if (http2) speaker.Hear(heard);
+      heard += Read(connection.client());
+      http2 ? CheckFrames(heard) : heard.clear();
     }
     close(connection.client());
     connection.Turn();

@@ -51,6 +51,24 @@ class WebListener(WebCase):
                      Content_Type="application/x-www-form-urlencoded")
         self.assertEqual(json.loads(events.next()["data"])["payload"], "a+b ü")
 
+    def test_a_large_payload_of_control_characters_arrives_whole(self):
+        self.start()
+        # Five bytes, so that the slices in which it is escaped end at each of them.
+        payloads = ["before", "\x01ü\r\n" * 40_000, '"\\\t' * 30_000, "after"]
+        streams = [self.events(f"?topic=log.a{form}") for form in ("", "&format=json")]
+        for payload in payloads:
+            self.publish("?topic=log.a&ack=stored", payload.encode())
+        streams += [self.events(f"?topic=log.a&from=earliest{form}") for form in ("", "&format=json")]
+        for text, as_json in streams[:2], streams[2:]:
+            self.assertEqual([text.next()["data"] for _ in payloads], [each.replace("\r", "") for each in payloads])
+            self.assertEqual([json.loads(as_json.next()["data"])["payload"] for _ in payloads], payloads)
+        lines = self.ask("GET", "/fetch?topic=log.a")[1].splitlines()
+        self.assertEqual([json.loads(line)["payload"] for line in lines], payloads)
+        pulled = []
+        while len(pulled) < len(payloads):
+            pulled += json.loads(self.ask("POST", "/pull?group=g&topic=log.a&limit=10&wait=30s")[1])["messages"]
+        self.assertEqual([(each["payload"], each["tries"]) for each in pulled], [(each, 1) for each in payloads])
+
     def test_a_stream_continues_behind_its_last_id(self):
         self.start()
         ids = [self.publish("?topic=log.a&ack=stored", str(number))["id"] for number in range(3)]

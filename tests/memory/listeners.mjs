@@ -23,7 +23,7 @@ function request(site, listener, headers) {
 }
 
 /** Writes `text`, and resolves once `answer` or a refusal has arrived, or the stream has ended. */
-function ask(stream, text, answer) {
+export function ask(stream, text, answer) {
   return new Promise(resolve => {
     let heard = '';
     const end = () => resolve(stream.off('data', hear).off('close', end).off('end', end));
@@ -47,18 +47,27 @@ function grpcPrefix(bytes) {
 }
 const grpcCall = (site, method) =>
   request(site, 'grpc', { ':method': 'POST', ':path': `/belfry.v1.Broker/${method}`, 'content-type': 'application/grpc', te: 'trailers' });
-const field = (number, bytes) => Buffer.from([number << 3 | 2, bytes.length, ...bytes]);
+const protobufField = (number, bytes) => Buffer.from([number << 3 | 2, bytes.length, ...bytes]);
 
 const HANDSHAKE = `GET /app/key?protocol=7 HTTP/1.1\r\nHost: ${HOST}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n` +
   'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n';
 const openWebSocket = site => ask(dial(site, 'web'), HANDSHAKE, 'connection_established');
 
-export const eventStream = (site, path) => ask(dial(site, 'web'), `GET ${path} HTTP/1.1\r\nHost: ${HOST}\r\n\r\n`, 'event: subscribed');
+export const eventStream = (site, path, headers = '') =>
+  ask(dial(site, 'web'), `GET ${path} HTTP/1.1\r\nHost: ${HOST}\r\n${headers}\r\n`, 'event: subscribed');
+
+// HTTP/2 by hand, as Latin-1 text.
+const bytesOf = (number, count) => Array.from({ length: count }, (_, at) => String.fromCharCode(number >> 8 * (count - 1 - at) & 255)).join('');
+export const frame = (type, flags, stream, payload) => bytesOf(payload.length, 3) + bytesOf(type, 1) + bytesOf(flags, 1) + bytesOf(stream, 4) + payload;
+export const PREFACE = `PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${frame(4, 0, 0, '')}`;
+const varint = number => (number < 128 ? bytesOf(number, 1) : bytesOf(number & 127 | 128, 1) + varint(number >> 7));
+const literal = text => (text.length < 127 ? bytesOf(text.length, 1) : `\x7f${varint(text.length - 127)}`) + text;
+export const field = (name, value) => `\0${literal(name)}${literal(value)}`;
 
 export const LISTENERS = {
   'gRPC': {
     subscribe(site) {
-      const filters = field(1, field(2, Buffer.from(TOPIC)));
+      const filters = protobufField(1, protobufField(2, Buffer.from(TOPIC)));
       return ask(grpcCall(site, 'Subscribe').end(Buffer.concat([grpcPrefix(filters.length), filters])), '', '');
     },
     upload: (site, bytes) => uploadTo(grpcCall(site, 'Publish'), grpcPrefix(bytes), bytes),

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The table of pressures. Each row offers a node more than 1.5 times its limits.memory.
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { createHash, createHmac, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 import { belfry, eventually, HOST } from '../../client-lib/node/test/stage.mjs';
 import { PATIENCE_MS } from '../integration/node/support.mjs';
-import { dial, eventStream, LISTENERS, TOPIC } from './listeners.mjs';
+import { ask, dial, eventStream, field, frame, LISTENERS, PREFACE, TOPIC } from './listeners.mjs';
 import { MiB, PRESSURE_MS, Site } from './site.mjs';
 
 const noise = randomBytes(4 * MiB);
@@ -98,18 +99,84 @@ async function wildcardReaders(site) {
   await each(site.limit / 2 / MiB, 64, async () => (await eventStream(site, '/subscribe?topic=log.%3E&from=earliest')).pause());
 }
 
-/** Clients that read promptly may be delayed, but must not be evicted. */
-async function concurrentFetches(site) {
-  await (await site.client()).publish('log.large', 'x'.repeat(2.5 * MiB), STORED);
-  const count = site.limit / MiB;
-  const sizes = await each(count, count, async () => {
-    const { body } = await fetch(`http://${HOST}:${site.nodes[0].ports.web}/fetch?topic=log.large&from=earliest`);
-    let bytes = 0;
-    for await (const part of body) bytes += part.length;
-    return bytes;
-  });
-  assert.ok(sizes.every(bytes => bytes > 2.5 * MiB));
+const web = (site, path, options) => fetch(`http://${HOST}:${site.nodes[0].ports.web}${path}`, options);
+
+/** Reads a response up to its end, or until it has this size. Returns the bytes read. */
+async function sizeOf(response, enough = Infinity) {
+  let bytes = 0;
+  for await (const part of response.body) if ((bytes += part.length) > enough) break;
+  return bytes;
 }
+
+/** Clients that read promptly may be delayed, but must not be evicted. `grows`: the size of `character` in the response. */
+const concurrentReaders = (path, character = 'x', grows = 1) => async site => {
+  const bytes = 2.5 * MiB;
+  await (await site.client()).publish('log.large', character.repeat(bytes), STORED);
+  const count = site.limit / MiB / (grows === 1 ? 1 : 4);
+  const enough = path.startsWith('/fetch') ? Infinity : grows * bytes;
+  const sizes = await each(count, count, async () => sizeOf(await web(site, `${path}topic=log.large&from=earliest`), enough));
+  assert.ok(sizes.every(size => size > grows * bytes));
+};
+
+/** Sends this request until the node takes it. */
+const insistOn = (site, path, options) => eventually('the node takes the batch', async () => {
+  // The node closes the connection of an upload that it evicts.
+  const response = await web(site, path, { method: 'POST', ...options }).catch(() => undefined);
+  const text = await response?.text().catch(() => '');
+  assert.ok([undefined, 200, 503].includes(response?.status), `status ${response?.status}: ${text?.slice(0, 200)}`);
+  return response?.status === 200;
+}, PRESSURE_MS);
+
+/** Lists of 7 MiB, as many at once as are twice the limit. */
+const batches = (messages, encode = json => ({ body: json })) => async site => {
+  const payload = 'x'.repeat(7 * MiB / messages);
+  const options = encode(JSON.stringify(Array.from({ length: messages }, (_, number) => ({ topic: `log.${number % 64}`, payload }))));
+  const count = 2 * site.limit / (8 * MiB);
+  await each(count, count, () => insistOn(site, '/publish?ack=stored', options));
+};
+const compressed = json => ({ body: gzipSync(json), headers: { 'content-encoding': 'gzip' } });
+
+/** Small requests that stand for more than the limit: by many headers, by a key for all messages, and by many channels. */
+async function expandingBatches(site) {
+  const headers = Object.fromEntries(Array.from({ length: 800 }, (_, number) => [number.toString(36), '']));
+  const event = JSON.stringify({ name: 'e', channels: Array.from({ length: 100 }, (_, number) => `c${number}`), data: 'x'.repeat(2.5 * MiB) });
+  const query = `auth_key=key&auth_timestamp=${Math.floor(Date.now() / 1000)}&auth_version=1.0&body_md5=${createHash('md5').update(event).digest('hex')}`;
+  const signature = createHmac('sha256', 's'.repeat(40)).update(`POST\n/apps/1/events\n${query}`).digest('hex');
+  const requests = [
+    ['/publish', compressed(JSON.stringify(Array(1200).fill({ topic: 'log.a', headers })))],
+    [`/publish?key=${'k'.repeat(30_000)}`, { body: JSON.stringify(Array(10_000).fill({ topic: 'log.a' })) }],
+    [`/apps/1/events?${query}&auth_signature=${signature}`, { body: event }],
+  ];
+  for (const [path, options] of requests) assert.equal((await web(site, path, { method: 'POST', ...options })).status, 413, path.slice(0, 20));
+}
+
+/** Requests that wait, each with a large body or head that nothing needs any more. */
+async function bulkyRequests(site) {
+  const body = '&'.repeat(4 * MiB);
+  const pull = `POST /pull?group=g&topic=log.none&wait=60s HTTP/1.1\r\nHost: ${HOST}\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+  await each(64, 1, () => new Promise(resolve => dial(site, 'web').resume().write(pull, resolve)));
+  const streams = await each(3000, 50, () => eventStream(site, `/subscribe?topic=a${'&'.repeat(60_000)}`, 'a:\r\n'.repeat(900)));
+  assert.ok(streams.every(stream => !stream.destroyed));
+}
+
+/** Connections with 100 requests each that never end. A header of each costs the client one byte, and the node this many. */
+const repeatedHeaders = (listener, connections, bytes, times) => async site => {
+  const line = field(':method', 'POST') + field(':scheme', 'http') + field(':authority', HOST) + field('content-type', 'application/grpc') +
+    field('te', 'trailers');
+  const path = listener === 'grpc' ? '/belfry.v1.Broker/Session' : '/publish?topic=a';
+  const remembered = `\x40${field('a', 'v'.repeat(bytes)).slice(1)}`;
+  const requests = Array.from({ length: 100 }, (_, number) => frame(1, 4, 2 * number + 1, field(':path', path) + line + remembered + '\xbe'.repeat(times)));
+  const text = PREFACE + requests.join('') + frame(6, 0, 0, 'the last');
+  await each(connections, 8, () => ask(dial(site, listener), Buffer.from(text, 'latin1'), 'the last'));
+};
+
+/** Connections that have each sent most of one HTTP/2 header. */
+const unfinishedHeaders = listener => async site => {
+  const block = field('a', 'v'.repeat(65_000));
+  const frames = [0, 1, 2].map(number => frame(number === 0 ? 1 : 9, 0, 1, block.slice(16_384 * number, 16_384 * (number + 1))));
+  const text = Buffer.from(PREFACE + frames.join(''), 'latin1');
+  await each(4000, 50, () => new Promise(resolve => dial(site, listener).resume().write(text, resolve)));
+};
 
 async function idleGroups(site) {
   const [node] = site.nodes;
@@ -125,7 +192,7 @@ async function mercureFanOut(site) {
   const streams = await each(100, 20, number => eventStream(site, `${hub}?match=topic${number}`));
   const update = async bytes => {
     const body = new URLSearchParams([...streams.map((_, number) => ['topic', `topic${number}`]), ['data', 'x'.repeat(bytes)]]);
-    return (await fetch(`http://${HOST}:${site.nodes[0].ports.web}${hub}`, { method: 'POST', body })).status;
+    return (await web(site, hub, { method: 'POST', body })).status;
   };
   assert.equal(await update(2.5 * MiB), 413);
   const bytes = 300_000;
@@ -149,7 +216,20 @@ export const PRESSURES = {
   'a slow disk': [{ slowDisk: true }, writes(256 << 10, 768, 48)],
   'in-memory writes': [{}, inMemoryWrites],
   'wildcard readers': [{}, wildcardReaders],
-  'concurrent fetches': [{}, concurrentFetches],
+  'concurrent fetches': [{}, concurrentReaders('/fetch?')],
+  'concurrent fetches of control characters': [{}, concurrentReaders('/fetch?', '\x01', 6)],
+  'event streams of control characters': [{}, concurrentReaders('/subscribe?format=json&', '\x01', 6)],
+  'event streams of line breaks': [{}, concurrentReaders('/subscribe?', '\n', 7)],
+  'HTTP batches': [{}, batches(10_000)],
+  'compressed HTTP batches': [{ slowDisk: true }, batches(10_000, compressed)],
+  'compressed HTTP batches of large messages': [{ slowDisk: true }, batches(4, compressed)],
+  'batches that expand': [{}, expandingBatches],
+  'bulky requests that wait': [{}, bulkyRequests],
+  'tiny headers over HTTP/2': [{}, repeatedHeaders('web', 50, 0, 900)],
+  'far too many headers over HTTP/2': [{}, repeatedHeaders('web', 4, 0, 16_000)],
+  'large headers over gRPC': [{}, repeatedHeaders('grpc', 100, 3000, 9)],
+  'unfinished headers over HTTP/2': [{}, unfinishedHeaders('web')],
+  'unfinished headers over gRPC': [{}, unfinishedHeaders('grpc')],
   'consumer groups without workers': [{}, idleGroups],
   'Mercure fan-out': [{}, mercureFanOut],
   'a connection flood': [{}, connectionFlood(4000)],
@@ -157,7 +237,7 @@ export const PRESSURES = {
   'sustained writes to a cluster': [CLUSTER, writes(64 << 10, 50)],
   'messages of 3 MiB in a cluster': [CLUSTER, writes(3 * MiB - 1024, 32)],
   'forwarded in-memory writes': [CLUSTER, inMemoryWrites],
-  'concurrent fetches in a cluster': [CLUSTER, concurrentFetches],
+  'concurrent fetches in a cluster': [CLUSTER, concurrentReaders('/fetch?')],
   'catch-up': [CLUSTER, catchUp],
 };
 for (const [name, listener] of Object.entries(LISTENERS)) {

@@ -17,7 +17,12 @@ export const PRESSURE_MS = 5 * PATIENCE_MS;
 const memoryFiles = statfsSync('/dev/shm');
 if (memoryFiles.bavail * memoryFiles.bsize > 12_000 * MiB) process.env.TMPDIR = '/dev/shm';
 
+// With an app, the other HTTP routes need users.
 const CONFIG = `
+[[users]]
+name = "default"
+${['publish', 'subscribe', 'read', 'operate', 'administer'].map(right => `${right} = [">"]`).join('\n')}
+
 [[pusher]]
 id = "1"
 key = "key"
@@ -49,7 +54,7 @@ export class Site extends Stage {
     const sets = [`limits.memory=${this.limit}B`, 'store.ballast=0B', 'session.drain_window=0s', ...['http', 'redis', 'web'].map(name => `listen.${name}=${HOST}:0`)];
     if (tls) sets.push(...this.#certify());
     const peers = await freePorts(cluster ? 3 : 1);
-    if (cluster) sets.push(`cluster.seeds=[${peers.map(port => `"${HOST}:${port}"`)}]`);
+    if (cluster) sets.push(`cluster.seeds=[${peers.map(port => `"${HOST}:${port}"`)}]`, 'security.insecure=true');
     const env = slowDisk ? this.#delaySyncs(20) : {};
     this.startNode = at => this.broker({ name: 'abc'[at], peer: peers[at], data: `data-${at}`, config: CONFIG, sets, env });
     this.nodes = await Promise.all(peers.map((_, at) => this.startNode(at)));

@@ -72,8 +72,8 @@ belfry_python_tests(
   certificates check_config cluster dead_letters ensure_topics environment error_codes examples gap_causes globs
   groups idempotency incidents libraries_page listener_contract log_reader manual mercure mercure_presence
   metrics_listener on_call open_files ordering presence_command pusher_page redis_difference redis_door redis_faults redis_relay
-  redis_tools reference_docs regions shared_connection start_pages state_page store_formats tls_page topic_delete
-  topic_settings unix_sockets users users_page values values_in_cluster waiting web_bodies web_listener
+  redis_tools reference_docs regions shared_connection start_pages state_page store_formats strangers tls_page
+  topic_delete topic_settings unix_sockets users users_page values values_in_cluster waiting web_bodies web_listener
   web_resume_cluster why)
 belfry_script_test(data_dir /usr/bin/python3 tests/integration/data_dir_test.py Replaced Opening Surroundings)
 belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_smoke.py)

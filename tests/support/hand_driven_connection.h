@@ -30,6 +30,7 @@ class HandDrivenConnection : protected stream::Connection::Host {
   void Evict() {
     reactor::Accounts::Evict(reactor_.accounts().Survey(reactor_.now()), 1, [](const auto&) {});
   }
+  size_t held_bytes() { return reactor_.accounts().held_bytes(); }
   int client() const { return client_; }
 
  protected:

@@ -23,7 +23,7 @@ class WebConnection final : public HandDrivenConnection {
   // To the first reactor of the node.
   explicit WebConnection(HandDrivenNode& node)
       : api_(node),
-        context_{{web_.body_bytes_max,
+        context_{{api_.context.request_bytes_max,
                   std::bind_front(&frontend::web::OpenClient, std::cref(web_), std::ref(lines_))},
                  {reactor(), &no_methods_, limits_, counters_, callbacks_, {}}} {
     Start();

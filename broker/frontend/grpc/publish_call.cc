@@ -36,6 +36,11 @@ void PublishCall::OnMessage(std::string_view message) {
   } else if (caller_.token_ended()) {
     ended_ = true;
     call_.Finish(ToStatus(ErrorCode::kLoginEnded));
+  } else if (const Status admitted = admission_.Add(
+                 message.size() + parsed->count * api::Admission::kMessageOverheadBytes);
+             !admitted.ok()) {
+    ended_ = true;
+    call_.Finish(admitted);
   }
   if (ended_) return;
   batch_.emplace(caller_, std::string(parsed->producer_id), parsed->first_sequence);
@@ -44,6 +49,7 @@ void PublishCall::OnMessage(std::string_view message) {
 }
 
 void PublishCall::OnOutcomes(std::span<const core::PublishOutcome> outcomes) {
+  admission_.Release();
   for (const core::PublishOutcome& outcome : outcomes) {
     v1::PublishOutcome& answer = *response_.add_outcomes();
     ToProto(outcome, &answer);

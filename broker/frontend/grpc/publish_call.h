@@ -10,6 +10,7 @@
 #include <span>
 
 #include "belfry/v1/broker.pb.h"
+#include "broker/api/admission.h"
 #include "broker/api/batch.h"
 #include "broker/frontend/grpc/service_context.h"
 #include "net/rpc/call.h"
@@ -33,6 +34,7 @@ class PublishCall final : public rpc::CallHandler, public core::Intake {
   void AnswerIfDone();
 
   api::Caller caller_;
+  api::Admission admission_{caller_};
   rpc::Call& call_;
   // None: the request has not come yet.
   std::optional<api::Batch> batch_;

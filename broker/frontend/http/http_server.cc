@@ -38,8 +38,8 @@ constexpr char kNoToken[] =
     "send the token from security.metrics_token_file, as in \"Authorization: Bearer TOKEN\"\n";
 
 constexpr char kOtherName[] =
-    "this broker listens on loopback and shows its status only for requests to localhost or an IP "
-    "address, such as http://127.0.0.1:7452/status.json, or to a host in console.origins\n";
+    "this broker listens on loopback and shows its status and metrics only for requests to "
+    "localhost or an IP address, such as http://127.0.0.1:7452/status.json, or to a host in console.origins\n";
 
 // Its scripts and styles are files of this server, and it talks to nobody else.
 constexpr char kPolicy[] =
@@ -149,6 +149,7 @@ Response HttpServer::Route(const Request& request) const {
 }
 
 Response HttpServer::Metrics(const Request& request) const {
+  if (!AcceptsHost(request)) return {.status = 403, .body = kOtherName};
   constexpr absl::string_view kBearer = "Bearer ";
   const std::string_view header = request.Header("authorization");
   if (settings_.is_token && !(absl::StartsWithIgnoreCase({header.data(), header.size()}, kBearer) &&

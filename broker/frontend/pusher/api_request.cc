@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/admission.h"
 #include "broker/api/batch.h"
 #include "broker/frontend/pusher/channel_facts.h"
 #include "broker/frontend/pusher/json.h"
@@ -63,10 +64,12 @@ class ApiRequest final : public belfry::http::Handler {
     caller_.emplace(context_, context_.broker(reactor()), peer, app_->login);
     caller_->Name("pusher-api");
     Route(DecodedPath(of_app.substr(id.size())), *query);
+    arrival_.request.DropBody();
   }
   void OnRoom() override {}
   void GoAway() override {}
   void OnInputEnd() override {}
+  size_t held_bytes() const override { return arrival_.request.held_bytes(); }
 
  private:
   // How the answers about channels stand in the response.
@@ -113,6 +116,10 @@ class ApiRequest final : public belfry::http::Handler {
   // ---- publishing
 
   void Publish(bool is_batch) {
+    if (const Status status = admission_.emplace(*caller_).Add(arrival_.request.body.size());
+        !status.ok()) {
+      return Refuse(status);
+    }
     const auto triggers = ReadTriggers(arrival_.request.body, is_batch);
     if (!triggers.ok()) return Refuse(triggers.status());
     Questions questions;
@@ -122,6 +129,9 @@ class ApiRequest final : public belfry::http::Handler {
           NoteRefusal(channel, ErrorCode::kPayloadTooLarge);
           return Fail(ErrorCode::kPayloadTooLarge);
         }
+        const Status admitted =
+            admission_->Add(trigger.data.size() + api::Admission::kMessageOverheadBytes);
+        if (!admitted.ok()) return Refuse(admitted);
         questions.push_back({channel, trigger.info});
         if (Lacks(questions.back(), /*caches=*/true)) {
           return NoteRefusal(channel, ErrorCode::kNoReplay);
@@ -145,6 +155,7 @@ class ApiRequest final : public belfry::http::Handler {
       form_ = is_batch ? Form::kBatch : Form::kByName;
     }
     batch_->Send([this](auto outcomes) {
+      admission_->Release();
       app_->state->events += std::ranges::count_if(outcomes, &core::PublishOutcome::ok);
       OnPublished(outcomes);
     });
@@ -270,7 +281,10 @@ class ApiRequest final : public belfry::http::Handler {
     arrival_.responder.Answer(Response::Refusal(status, why));
   }
   void Refuse(const Status& why) {
-    Refuse(why.code() == StatusCode::kOutOfRange ? 413 : 400, MessageOf(why));
+    const int status = why.code() == StatusCode::kOutOfRange    ? 413
+                       : why.code() == StatusCode::kUnavailable ? 503
+                                                                : 400;
+    Refuse(status, MessageOf(why));
   }
   void Fail(ErrorCode error) {
     const int status = error == ErrorCode::kPayloadTooLarge ? 413 : IsRetryable(error) ? 503 : 400;
@@ -280,10 +294,11 @@ class ApiRequest final : public belfry::http::Handler {
   const api::Context& context_;
   const Apps& apps_;
   const AskCounts& ask_counts_;
-  const IncomingRequest arrival_;
+  IncomingRequest arrival_;
   std::shared_ptr<const App> app_;
   // Once the signature is checked.
   std::optional<api::Caller> caller_;
+  std::optional<api::Admission> admission_;
   std::optional<api::Batch> batch_;
   Questions questions_;
   Form form_ = Form::kOne;

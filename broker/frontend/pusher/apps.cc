@@ -26,8 +26,8 @@ Status AddWebhook(std::string_view key, std::string id, const config::WebhookCon
   auto address =
       http_client::WebAddress::Parse(table.url, http_client::WebAddress::Plain::kAnywhere);
   if (!address.ok()) {
-    return InvalidArgument(
-        fmt::format("{} = \"{}\" {}", key, WithoutSecrets(table.url), MessageOf(address.status())));
+    return InvalidArgument(fmt::format("{} = \"{}\" {}", key, WithoutPathOrSecrets(table.url),
+                                       MessageOf(address.status())));
   }
   app.webhooks.push_back({std::move(id), *std::move(address), table.events, table.channel_prefix});
   return {};

@@ -166,21 +166,19 @@ StatusOr<std::function<void()>> Service::Prepare(const config::Config& config) {
   auto take_apps = apps_.Prepare(config);
   if (!take_apps.ok()) return take_apps;
   const bool has_apps = !config.pusher.empty();
-  const bool bars = has_apps && !config.web_knows_clients() && !config.security.insecure;
-  return [this, take_apps = *std::move(take_apps), has_apps, bars,
-          behind_proxy = config.web.behind_proxy] {
-    bars_other_routes_ = bars;
-    behind_proxy_ = behind_proxy;
-    take_apps();
-    if (!has_apps_.exchange(has_apps)) return;
-    for (size_t i = 0; i < halls_.size(); ++i) {
-      context_.reactors[i]->Post([this, i] {
-        if (halls_[i] == nullptr) return;
-        for (Socket* const socket : halls_[i]->sockets) socket->Follow(apps_);
-      });
-    }
-    context_.reactors.back()->Post([this] { UpdateWebhooks(); });
-  };
+  return
+      [this, take_apps = *std::move(take_apps), has_apps, behind_proxy = config.web.behind_proxy] {
+        behind_proxy_ = behind_proxy;
+        take_apps();
+        if (!has_apps_.exchange(has_apps)) return;
+        for (size_t i = 0; i < halls_.size(); ++i) {
+          context_.reactors[i]->Post([this, i] {
+            if (halls_[i] == nullptr) return;
+            for (Socket* const socket : halls_[i]->sockets) socket->Follow(apps_);
+          });
+        }
+        context_.reactors.back()->Post([this] { UpdateWebhooks(); });
+      };
 }
 
 void Service::LookAround() {
@@ -237,11 +235,6 @@ std::unique_ptr<belfry::http::Handler> Service::Handle(IncomingRequest arrival) 
     return HandleApiRequest(context_, apps_, sources_.ask_counts, std::move(arrival));
   }
   return std::make_unique<Handshake>(*this, std::move(arrival));
-}
-
-bool Service::BarsOtherRoutes(const Request& request, const rpc::PeerInfo& peer) const {
-  if (!bars_other_routes_.load(std::memory_order_relaxed)) return false;
-  return !peer.loopback || request.is_forwarded();
 }
 
 // ---- for operators

@@ -48,9 +48,6 @@ class Service {
 
   bool Takes(const belfry::http::Request& request) const;
   std::unique_ptr<belfry::http::Handler> Handle(IncomingRequest arrival);
-  // Whether the listener must refuse this request to its other routes. Apps expose the listener to
-  // the public, so without authentication those routes would show every channel to anyone.
-  bool BarsOtherRoutes(const belfry::http::Request& request, const rpc::PeerInfo& peer) const;
 
   uint64_t sockets() const;
   void AddProblems(std::vector<std::string>& problems) const;
@@ -67,7 +64,6 @@ class Service {
   const Sources sources_;
   Apps apps_;
   std::atomic<bool> has_apps_{false};
-  std::atomic<bool> bars_other_routes_{false};
   std::atomic<bool> behind_proxy_{false};
   std::atomic<bool> stopped_{false};
   // One element per reactor, Confined to that reactor. Null until the reactor has had a socket.

@@ -15,6 +15,7 @@
 #include "broker/core/replay/replay_start.h"
 #include "broker/core/session/session_sink.h"
 #include "broker/frontend/web/http.h"
+#include "broker/frontend/web/paced_body.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::frontend::web {
@@ -27,8 +28,8 @@ class EventFormat {
   virtual ~EventFormat() = default;
 
   virtual Kind kind() const = 0;
-  // Adds headers to the response. `is_seamless` is true if the stream resumes without a gap.
-  virtual void AddHeaders(bool /*is_seamless*/, Response& /*response*/) const {}
+  // Adds headers to the response, once. `is_seamless` is true if the stream resumes without a gap.
+  virtual void AddHeaders(bool /*is_seamless*/, Response& /*response*/) {}
   // Called when a subscription starts or is refused, and when it loses its permission.
   virtual void OnResult(const core::SubscribeResult& /*result*/) {}
   // Returns false if the client does not want the message, or gets it through another subscription.
@@ -39,8 +40,8 @@ class EventFormat {
   // Returns the id that the publisher gave the message, if any. A live stream uses it as event id.
   virtual std::string_view NameOf(const wire::MessageView& /*message*/) const { return {}; }
   // Appends the lines of the message's event, except for the id.
-  virtual void Append(const wire::MessageView& message, const core::Position& position,
-                      std::string& out) const = 0;
+  virtual Unescaped Append(const wire::MessageView& message, const core::Position& position,
+                           std::string& out) const = 0;
 };
 
 // The lines of large messages, which all streams of a reactor share.
@@ -49,14 +50,15 @@ class SharedEventLines {
   explicit SharedEventLines(reactor::Reactor& reactor)
       : by_kind_{Cache(reactor), Cache(reactor), Cache(reactor)} {}
 
-  // `message` is the content of `record`.
-  const Ref<const rpc::SharedBytes>& Of(const EventFormat& format, const core::Record& record,
-                                        const wire::MessageView& message);
-
- private:
   struct Lines {
     Ref<const rpc::SharedBytes> bytes;
+    Unescaped unescaped;
   };
+  // `message` is the content of `record`.
+  const Lines& Of(const EventFormat& format, const core::Record& record,
+                  const wire::MessageView& message);
+
+ private:
   using Cache = api::EncodedRecords<Lines>;
 
   std::array<Cache, 3> by_kind_;
@@ -65,6 +67,6 @@ class SharedEventLines {
 // Appends one "data:" line for each line of `text`.
 void AppendData(std::string_view text, std::string& out);
 // Like AppendData, but a payload that is not UTF-8 becomes an event of the type "base64".
-void AppendPayload(std::string_view payload, std::string& out);
+Unescaped AppendPayload(std::string_view payload, std::string& out);
 
 }  // namespace belfry::frontend::web

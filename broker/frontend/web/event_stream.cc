@@ -262,7 +262,7 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
 
   // ---- events
 
-  Response Head(bool is_seamless) const {
+  Response Head(bool is_seamless) {
     Response response = StreamHead();
     request_.format->AddHeaders(is_seamless, response);
     return response;
@@ -326,14 +326,17 @@ class EventStream final : public Exchange, private api::Subscriber, private api:
     if (wire::MessageView::Parse(record.bytes(), &message) &&
         BeginEvent(lane, message, record.position())) {
       Write(std::exchange(events_, "\n"));
-      requester_.StreamShared(requester_.shared_lines().Of(*request_.format, record, message));
+      const auto& lines = requester_.shared_lines().Of(*request_.format, record, message);
+      requester_.StreamShared(lines.bytes, lines.unescaped);
     }
     return true;
   }
   void OnMessage(uint32_t lane, const wire::MessageView& message,
                  const core::Position& position) override {
     if (!BeginEvent(lane, message, position)) return;
-    request_.format->Append(message, position, events_);
+    if (const Unescaped unescaped = request_.format->Append(message, position, events_)) {
+      requester_.StreamShared(rpc::SharedBytes::Of(std::exchange(events_, {})), unescaped);
+    }
     events_ += '\n';
   }
   // Appends the event's id, if it has one. Returns false if the client does not get the message.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A request that is not answered at once: it waits for a log, or its answer is a stream.
+// A request that is not answered at once: it waits for a log, or its answer is a stream. It must
+// not refer to the Request, which is freed.
 //
 // Threads: Confined to its client's reactor. Ownership: owned by its RequestHandler, which is
 // destroyed soon after Requester::Answer or Requester::EndStream.
@@ -11,8 +12,10 @@
 #include <string>
 #include <string_view>
 
+#include "broker/api/admission.h"
 #include "broker/api/caller.h"
 #include "broker/frontend/web/http.h"
+#include "broker/frontend/web/paced_body.h"
 #include "common/status.h"
 
 namespace belfry::frontend::web {
@@ -37,16 +40,19 @@ class Requester {
  public:
   virtual api::Caller& caller() = 0;
   core::Broker& broker() { return caller().broker(); }
+  // Of the batch that the request publishes.
+  virtual api::Admission& admission() = 0;
   virtual reactor::Reactor& reactor() = 0;
   virtual SharedEventLines& shared_lines() = 0;
-  // Returns this node's origin as the client sees it, such as "https://hub.example".
+  // Returns this node's origin as the client sees it, such as "https://hub.example". Call it before
+  // BeginStream.
   virtual std::string Origin() const = 0;
 
   virtual void Answer(Response response) = 0;
   // Starts a streamed response. Stream sends each part, and EndStream ends it.
   virtual void BeginStream(Response response) = 0;
   virtual void Stream(std::string_view part) = 0;
-  virtual void StreamShared(const Ref<const rpc::SharedBytes>& part) = 0;
+  virtual void StreamShared(const Ref<const rpc::SharedBytes>& part, Unescaped unescaped) = 0;
   virtual void EndStream() = 0;
   // Whether the output has room for more.
   virtual bool writable() const = 0;
@@ -68,11 +74,13 @@ inline std::nullptr_t Refuse(Requester& requester, ErrorCode error) {
   requester.Answer(ResponseOf(error));
   return nullptr;
 }
-// Chooses the HTTP status from the code: too large, unknown format, not permitted, or invalid.
+// Chooses the HTTP status from the code: too large, unknown format, not permitted, no memory now,
+// or invalid.
 inline std::nullptr_t Refuse(Requester& requester, const Status& why) {
   const int status = why.code() == StatusCode::kOutOfRange         ? 413
                      : why.code() == StatusCode::kUnimplemented    ? 415
                      : why.code() == StatusCode::kPermissionDenied ? 403
+                     : why.code() == StatusCode::kUnavailable      ? 503
                                                                    : 400;
   return Refuse(requester, status, MessageOf(why));
 }

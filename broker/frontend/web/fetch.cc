@@ -82,7 +82,11 @@ class Fetching final : public Exchange, private core::History::Reader {
   void SendLines(const Messages& messages) {
     std::string lines;
     api::ForEachMessage(messages, [&](const wire::MessageView& message, const auto& position) {
-      AppendLine(JsonOf(message, position), lines);
+      if (const Unescaped unescaped = AppendJson(message, position, lines)) {
+        BeginResponse();
+        requester_.StreamShared(rpc::SharedBytes::Of(std::exchange(lines, {})), unescaped);
+      }
+      lines += '\n';
     });
     Send(lines);
   }
@@ -109,11 +113,13 @@ class Fetching final : public Exchange, private core::History::Reader {
     out += ToText(json);
     out += '\n';
   }
+  void BeginResponse() {
+    if (std::exchange(begun_, true)) return;
+    requester_.BeginStream(
+        {.type = "application/x-ndjson", .headers = {{"cache-control", "no-store"}}});
+  }
   void Send(std::string_view lines) {
-    if (!std::exchange(begun_, true)) {
-      requester_.BeginStream(
-          {.type = "application/x-ndjson", .headers = {{"cache-control", "no-store"}}});
-    }
+    BeginResponse();
     requester_.Stream(lines);
   }
 

@@ -24,21 +24,36 @@ namespace {
 constexpr uint64_t kPullLimitMax = 1000;
 constexpr Duration kPullWaitMax = std::chrono::minutes(1);
 
-nlohmann::json JsonOfPull(const v1::GroupReply& reply) {
+constexpr char kJsonType[] = "application/json";
+
+// The response is streamed only if a payload is better escaped as the client reads it.
+void AnswerPull(const v1::GroupReply& reply, Requester& requester) {
   nlohmann::json json = {{"messages", nlohmann::json::array()}};
-  for (const v1::GroupDelivery& delivery : reply.deliveries()) {
-    wire::MessageView view;
-    if (!wire::MessageView::Parse(delivery.message(), &view)) continue;
-    nlohmann::json message = JsonOf(view, {delivery.epoch(), delivery.offset()});
-    message["receipt"] = std::to_string(delivery.id());
-    message["tries"] = delivery.tries();
-    json["messages"].push_back(std::move(message));
-  }
   for (const std::string& encoded : reply.gaps()) {
     if (const auto gap = groups::DecodeGap(encoded)) json["gaps"].push_back(JsonOf(*gap));
   }
   if (reply.gaps_receipt() != 0) json["gaps_receipt"] = std::to_string(reply.gaps_receipt());
-  return json;
+  // The keys are in alphabetical order, so the text ends with the empty list.
+  constexpr std::string_view kEnd = "]}";
+  std::string text = ToText(json);
+  text.resize(text.size() - kEnd.size());
+  bool is_streamed = false;
+  std::string_view separator;
+  for (const v1::GroupDelivery& delivery : reply.deliveries()) {
+    wire::MessageView view;
+    if (!wire::MessageView::Parse(delivery.message(), &view)) continue;
+    text += std::exchange(separator, ",");
+    const Unescaped unescaped =
+        AppendJson(view, {delivery.epoch(), delivery.offset()}, text,
+                   {{"receipt", std::to_string(delivery.id())}, {"tries", delivery.tries()}});
+    if (!unescaped) continue;
+    if (!std::exchange(is_streamed, true)) requester.BeginStream({.type = kJsonType});
+    requester.StreamShared(rpc::SharedBytes::Of(std::exchange(text, {})), unescaped);
+  }
+  text.append(kEnd) += '\n';
+  if (!is_streamed) return requester.Answer({.type = kJsonType, .body = std::move(text)});
+  requester.Stream(text);
+  requester.EndStream();
 }
 
 class GroupExchange final : public Exchange {
@@ -59,9 +74,9 @@ class GroupExchange final : public Exchange {
       return requester_.Answer(
           ResponseOf(static_cast<ErrorCode>(reply.error_code()), reply.error_text()));
     }
-    const nlohmann::json json =
-        is_pull_ ? JsonOfPull(reply) : nlohmann::json{{"acknowledged", reply.acknowledged()}};
-    requester_.Answer({.type = "application/json", .body = ToText(json) + "\n"});
+    if (is_pull_) return AnswerPull(reply, requester_);
+    requester_.Answer(
+        {.type = kJsonType, .body = ToText({{"acknowledged", reply.acknowledged()}}) + "\n"});
   }
 
   Requester& requester_;

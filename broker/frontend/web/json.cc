@@ -8,6 +8,7 @@
 #include "broker/core/message/message_id.h"
 #include "common/base64.h"
 #include "common/headers.h"
+#include "common/json_string.h"
 #include "common/message_id.h"
 #include "common/topic/topic.h"
 
@@ -15,8 +16,11 @@ namespace belfry::frontend::web {
 
 using Json = nlohmann::json;
 
-Json JsonOf(const wire::MessageView& message, const core::Position& position) {
-  Json json = {{"topic", message.topic}, {"time", message.time_unix_us / 1000}};
+Unescaped AppendJson(const wire::MessageView& message, const core::Position& position,
+                     std::string& out, Json fields) {
+  Json json = std::move(fields);
+  json["topic"] = message.topic;
+  json["time"] = message.time_unix_us / 1000;
   if (position.epoch != 0) json["id"] = IdOf(position);
   if (!message.key.empty()) json["key"] = message.key;
   if (!message.publisher.empty()) json["publisher"] = message.publisher;
@@ -29,12 +33,19 @@ Json JsonOf(const wire::MessageView& message, const core::Position& position) {
     json["uid"] = MessageUid(
         message.topic, MessageOrigin(message.time_unix_us, position.offset, origin.value_or("")));
   }
-  if (IsUtf8(message.payload)) {
+  if (!IsUtf8(message.payload)) {
+    json["base64"] = Base64(message.payload);
+  } else if (!Unescaped::IsWorthIt(message.payload)) {
     json["payload"] = message.payload;
   } else {
-    json["base64"] = Base64(message.payload);
+    (out += ToText(json)).back() = ',';
+    const Unescaped payload =
+        Unescaped::Append(message.payload, &AppendJsonEscaped, out += R"("payload":")");
+    out += "\"}";
+    return payload;
   }
-  return json;
+  out += ToText(json);
+  return {};
 }
 
 Json JsonOf(const core::Gap& gap) {

@@ -10,12 +10,15 @@
 
 #include "broker/core/message/gap.h"
 #include "broker/core/message/position.h"
+#include "broker/frontend/web/paced_body.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::frontend::web {
 
-// A payload that is not UTF-8 stands under "base64".
-nlohmann::json JsonOf(const wire::MessageView& message, const core::Position& position);
+// Appends the message in one line, with `fields` beside its own. A payload that is not UTF-8 stands
+// under "base64".
+Unescaped AppendJson(const wire::MessageView& message, const core::Position& position,
+                     std::string& out, nlohmann::json fields = {});
 // {"cause": "overflow", "count": 12, "topics": [{"topic": "news.a", "count": 12}]}
 nlohmann::json JsonOf(const core::Gap& gap);
 

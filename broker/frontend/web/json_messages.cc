@@ -105,7 +105,8 @@ Status AddMessage(JsonText object, size_t headers_bytes_max, Messages& messages)
 
 }  // namespace
 
-StatusOr<Messages> ReadJsonMessages(std::string_view body, size_t headers_bytes_max) {
+StatusOr<Messages> ReadJsonMessages(std::string_view body, size_t headers_bytes_max,
+                                    const std::function<Status(size_t)>& admit) {
   const StatusOr<JsonText> json = JsonText::Parse(body);
   if (!json.ok()) {
     return InvalidArgument(fmt::format(
@@ -115,7 +116,13 @@ StatusOr<Messages> ReadJsonMessages(std::string_view body, size_t headers_bytes_
   Messages messages{.is_list = json->is_array()};
   Status status;
   const auto add = [&](JsonText each) {
+    // A v1::Header and its two strings.
+    constexpr size_t kHeaderOverheadBytes = 128;
     status = AddMessage(each, headers_bytes_max, messages);
+    if (status.ok() && admit) {
+      const size_t headers = messages.all.back().headers().size();
+      status = admit(each.bytes().size() + headers * kHeaderOverheadBytes);
+    }
     return status.ok();
   };
   if (messages.is_list) {

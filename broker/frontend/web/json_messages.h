@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string_view>
 #include <vector>
 
@@ -25,6 +26,8 @@ struct Messages {
 };
 
 // A message's headers are read until they exceed `headers_bytes_max`; the core then refuses it.
-StatusOr<Messages> ReadJsonMessages(std::string_view body, size_t headers_bytes_max);
+// `admit` gets the size of each decoded message, and its failure ends the reading.
+StatusOr<Messages> ReadJsonMessages(std::string_view body, size_t headers_bytes_max,
+                                    const std::function<Status(size_t)>& admit = nullptr);
 
 }  // namespace belfry::frontend::web

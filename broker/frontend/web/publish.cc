@@ -23,8 +23,8 @@ Status SetFields(const Query& fields, v1::Publish& message) {
   return {};
 }
 
-StatusOr<Messages> FromForm(std::string_view body) {
-  const auto form = Query::Parse(body);
+StatusOr<Messages> FromForm(std::string_view body, api::Admission& admission) {
+  const auto form = ReadForm(body, admission);
   if (!form.ok()) return form.status();
   if (!form->Has("topic")) {
     return InvalidArgument("specify the topic: /publish?topic=..., or topic=... in the form");
@@ -38,7 +38,8 @@ StatusOr<Messages> FromForm(std::string_view body) {
 }
 
 // Without the fields in the URL, which count for every message.
-StatusOr<Messages> Read(const Request& request, const Query& query, size_t headers_bytes_max) {
+StatusOr<Messages> Read(const Request& request, const Query& query, size_t headers_bytes_max,
+                        api::Admission& admission) {
   Status status =
       query.Check("publish", {"topic"}, {"ack", "key", "if", "add", "ttl", "idempotency_key"});
   if (status.ok() && query.All("topic").size() > 1) {
@@ -60,7 +61,10 @@ StatusOr<Messages> Read(const Request& request, const Query& query, size_t heade
   }
   const bool is_form =
       request.HasType(belfry::http::kFormType) && request.body.find_first_of("{[") != 0;
-  return is_form ? FromForm(request.body) : ReadJsonMessages(request.body, headers_bytes_max);
+  if (is_form) return FromForm(request.body, admission);
+  const size_t shared_bytes = request.parameters().size() + api::Admission::kMessageOverheadBytes;
+  return ReadJsonMessages(request.body, headers_bytes_max,
+                          [&](size_t bytes) { return admission.Add(bytes + shared_bytes); });
 }
 
 // The IETF's draft puts the key in quotes, and most clients do not.
@@ -150,7 +154,7 @@ std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request,
   if (query.Find("key").value_or("").size() > attributes_bytes_max) {
     return Refuse(requester, ErrorCode::kBadHeader);
   }
-  auto messages = Read(request, query, attributes_bytes_max);
+  auto messages = Read(request, query, attributes_bytes_max, requester.admission());
   if (!messages.ok()) return Refuse(requester, messages.status());
   auto publishing =
       std::make_unique<JsonPublishing>(requester, messages->is_list, !header_key.empty());

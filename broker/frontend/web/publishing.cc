@@ -9,6 +9,12 @@
 
 namespace belfry::frontend::web {
 
+StatusOr<Query> ReadForm(std::string_view body, api::Admission& admission) {
+  // Its values are decoded, and then copied into the message.
+  if (Status status = admission.Add(2 * body.size()); !status.ok()) return status;
+  return Query::Parse(body);
+}
+
 bool Publishing::Take(std::vector<v1::Publish> messages,
                       const std::function<void(v1::Publish&)>& complete, const RequestKey& key) {
   size_t number = 0;

@@ -27,6 +27,9 @@ struct RequestKey {
   bool is_numbered = false;
 };
 
+// Parses a form that holds a message.
+StatusOr<Query> ReadForm(std::string_view body, api::Admission& admission);
+
 class Publishing : public Exchange {
  public:
   // Publishes `messages`. Returns false if the answer has to wait for results. `complete` adds the

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "broker/api/login_attempt.h"
@@ -39,9 +40,21 @@ ErrorCode WhyClosedTo(const Request& request, const WebContext& context) {
   return is_served ? ErrorCode::kNone : closed;
 }
 
+bool MayUseOtherRoutes(const Request& request, const rpc::PeerInfo& peer,
+                       const WebContext& context) {
+  using enum WebContext::OtherRoutes;
+  const auto routes = context.other_routes.load(std::memory_order_relaxed);
+  return routes == kOpen || (routes == kLocal && peer.loopback && !request.is_forwarded());
+}
+
 bool IsForStream(const Request& request) {
   return request.method != "POST" &&
          (request.path() == "/subscribe" || request.path() == mercure::kPath);
+}
+
+bool IsForPublishing(const Request& request) {
+  return request.method == "POST" &&
+         (request.path() == "/publish" || request.path() == mercure::kPath);
 }
 
 bool IsOfEventSource(const Request& request) {
@@ -94,6 +107,7 @@ class RequestHandler final : public belfry::http::Handler, private Requester {
 
   void Begin() override;
   void OnRoom() override {
+    body_.Flush();
     if (exchange_ != nullptr) exchange_->OnRoom();
   }
   void GoAway() override {
@@ -103,8 +117,10 @@ class RequestHandler final : public belfry::http::Handler, private Requester {
     if (exchange_ != nullptr) exchange_->OnInputEnd();
   }
   void OnEvicted() override {
+    body_.Cut();
     if (exchange_ != nullptr) exchange_->OnEvicted();
   }
+  size_t held_bytes() const override { return request_.held_bytes() + body_.held_bytes(); }
 
  private:
   using Result = api::LoginAttempt::Result;
@@ -116,29 +132,36 @@ class RequestHandler final : public belfry::http::Handler, private Requester {
   void OnLogin(const Result& result);
   Status DecodeBody();
   void Route();
+  // Frees what the response does not need: the body, or for a stream the whole request.
+  void ForgetRequest();
   // True: the request for an event stream is answered, and the client has to go elsewhere.
   bool RefusesStream();
 
   api::Caller& caller() override { return *caller_; }
+  api::Admission& admission() override { return *admission_; }
   reactor::Reactor& reactor() override { return client_.connection.reactor(); }
   SharedEventLines& shared_lines() override { return client_.lines; }
   std::string Origin() const override;
   void Answer(Response response) override;
   void BeginStream(Response response) override;
-  void Stream(std::string_view part) override { responder_.Stream(part); }
-  void StreamShared(const Ref<const rpc::SharedBytes>& part) override {
-    responder_.StreamShared(part);
+  void Stream(std::string_view part) override { body_.Stream(part); }
+  void StreamShared(const Ref<const rpc::SharedBytes>& part, Unescaped unescaped) override {
+    body_.Stream(part, unescaped);
   }
-  void EndStream() override { responder_.EndStream(); }
-  bool writable() const override { return responder_.writable(); }
+  void EndStream() override { body_.End(); }
+  bool writable() const override { return body_.writable(); }
 
   Client& client_;
   Request request_;
   const SenderPage page_;
   Responder& responder_;
+  PacedBody body_{responder_};
+  bool is_routed_ = false;
+  bool is_streaming_ = false;
   std::optional<api::LoginAttempt> attempt_;
   // From the login on.
   std::optional<api::Caller> caller_;
+  std::optional<api::Admission> admission_;
   std::unique_ptr<Exchange> exchange_;
 };
 
@@ -160,10 +183,9 @@ void RequestHandler::Begin() {
   if (const std::string refusal = RefusalOf(page_); !refusal.empty()) {
     return Answer(Response::Refusal(403, refusal));
   }
-  const pusher::Service* const apps = client_.context.pusher;
-  if (apps != nullptr && apps->BarsOtherRoutes(request_, client_.connection.peer())) {
+  if (!MayUseOtherRoutes(request_, client_.connection.peer(), client_.context)) {
     return Answer(Response::Refusal(
-        403, "without [[users]], this node serves other machines only the routes of [[pusher]]"));
+        403, "without [[users]], this node serves only the routes of [[pusher]]"));
   }
   if (request_.method == "OPTIONS") {
     return Answer(
@@ -218,7 +240,19 @@ void RequestHandler::OnLogin(const Result& result) {
   }
   caller_.emplace(client_.context.shared, client_.broker, client_.connection.peer(), *result);
   caller_->Name("http");
+  admission_.emplace(*caller_);
   Route();
+  is_routed_ = true;
+  // A batch stays admitted while it waits for its logs. A pull may wait much longer.
+  if (exchange_ == nullptr || !IsForPublishing(request_)) admission_->Release();
+  ForgetRequest();
+}
+
+void RequestHandler::ForgetRequest() {
+  if (!is_routed_) return;
+  request_.DropBody();
+  // An assignment would keep the capacity of its strings.
+  if (is_streaming_) std::ignore = std::exchange(request_, {});
 }
 
 Status RequestHandler::DecodeBody() {
@@ -227,7 +261,9 @@ Status RequestHandler::DecodeBody() {
   // A few kilobytes may become megabytes, and every POST needs this permission.
   if (Status status = rights::AskAny(caller_->guard(), Right::kPublish); !status.ok())
     return status;
-  StatusOr<std::string> plain = belfry::http::Gunzip(request_.body, client_.context.body_bytes_max);
+  StatusOr<std::string> plain =
+      belfry::http::Gunzip(request_.body, client_.context.shared.request_bytes_max,
+                           [this](size_t bytes) { return admission_->Add(bytes); });
   if (!plain.ok()) return plain.status();
   request_.body = *std::move(plain);
   return {};
@@ -242,8 +278,8 @@ void RequestHandler::Route() {
   }
   const std::string_view path = request_.path();
   if (IsForStream(request_) && RefusesStream()) return;
+  if (IsForPublishing(request_)) client_.JoinIntake();
   if (mercure::IsHubPath(path)) {
-    if (request_.method == "POST") client_.JoinIntake();
     exchange_ = mercure::Answer(*this, request_, *query);
     return;
   }
@@ -262,7 +298,6 @@ void RequestHandler::Route() {
     return Answer(std::move(response));
   }
   if (publishes) {
-    client_.JoinIntake();
     exchange_ = Publish(*this, request_, *query);
   } else if (path == "/subscribe") {
     exchange_ = Subscribe(*this, request_, *query);
@@ -324,6 +359,8 @@ void RequestHandler::Answer(Response response) {
 void RequestHandler::BeginStream(Response response) {
   AddCorsHeaders(request_, page_, response);
   responder_.BeginStream(response);
+  is_streaming_ = true;
+  ForgetRequest();
 }
 
 }  // namespace

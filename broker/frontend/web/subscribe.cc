@@ -51,10 +51,12 @@ class MessageFormat final : public EventFormat {
     });
     return first == lanes_.size() || lanes_[first] == lane;
   }
-  void Append(const wire::MessageView& message, const core::Position& position,
-              std::string& out) const override {
-    if (is_json_) return AppendData(ToText(JsonOf(message, position)), out);
-    AppendPayload(message.payload, out);
+  Unescaped Append(const wire::MessageView& message, const core::Position& position,
+                   std::string& out) const override {
+    if (!is_json_) return AppendPayload(message.payload, out);
+    const Unescaped unescaped = AppendJson(message, position, out += "data: ");
+    out += '\n';
+    return unescaped;
   }
 
  private:

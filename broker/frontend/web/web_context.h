@@ -2,10 +2,12 @@
 //
 // What all clients of the HTTP listener share.
 //
-// Threads: Immutable once serving. Ownership: everything pointed at outlives it.
+// Threads: Immutable once serving, except for the atomic. Ownership: everything pointed at outlives
+// it.
 #pragma once
 
-#include <cstddef>
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -22,7 +24,6 @@ namespace belfry::frontend::web {
 
 struct WebContext {
   const api::Context& shared;
-  size_t body_bytes_max = 8 << 20;
   // The origins of other sites whose pages may use this node. "*" allows all.
   std::vector<std::string> origins{};
   // Whether clients connect with TLS.
@@ -30,6 +31,10 @@ struct WebContext {
   bool behind_proxy = false;
   // Returns true if the node has no room for this client's WebSocket or event stream. Thread-safe.
   std::function<bool(const rpc::PeerInfo&)> refuses_browser = [](const auto&) { return false; };
+  // Who may use the routes that are not Pusher's. Apps expose the listener to the public, also
+  // through a proxy on this machine, so without logins those routes would show every channel.
+  enum class OtherRoutes : uint8_t { kOpen, kLocal, kClosed };
+  std::atomic<OtherRoutes> other_routes{OtherRoutes::kOpen};
   // Null only in tests.
   pusher::Service* pusher = nullptr;
 };

@@ -36,7 +36,7 @@ WebServer::WebServer(stream::Server::Options options, const WebContext& context)
   for (reactor::Reactor* const reactor : context.shared.reactors) {
     SharedEventLines& lines = shared_lines_.emplace_back(*reactor);
     connection_contexts_.push_back(
-        {{context.body_bytes_max,
+        {{context.shared.request_bytes_max,
           std::bind_front(&OpenClient, std::cref(context), std::ref(lines))},
          {*reactor, &no_methods_, http2_limits_, http2_counters_, http2_callbacks_, {}}});
   }

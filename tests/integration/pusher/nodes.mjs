@@ -25,6 +25,9 @@ export const topicsOf = ({ id }) => [
   { match: `${id}.events.>`, replay: "disk" },
 ];
 
+// Without users, a node with an app serves none of its other HTTP routes.
+const EVERYBODY = { name: "default", publish: [">"], subscribe: [">"], read: [">"], operate: [">"], administer: [">"] };
+
 // A stage that ends with the test.
 export function stageOf(t) {
   const stage = new Stage();
@@ -56,7 +59,7 @@ export class Node {
     return node;
   }
 
-  configure({ apps = [SHOP], topics = apps.flatMap(topicsOf), users = [], webhooks = [] }) {
+  configure({ apps = [SHOP], topics = apps.flatMap(topicsOf), users = [EVERYBODY], webhooks = [] }) {
     const write = (name, content) => {
       const path = join(this.stage.folder, name);
       writeFileSync(`${path}.new`, content, { mode: 0o600 });
@@ -115,7 +118,7 @@ export class Node {
 export async function startCluster(stage, { sets = [], ...tables } = {}) {
   const peers = (await freePorts(3)).map((port) => `${HOST}:${port}`);
   const nodes = await Promise.all(["a", "b", "c"].map((id, index) =>
-    Node.start(stage, { id, ...tables, sets: [`listen.peer=${peers[index]}`, `cluster.seeds=${peers}`, ...sets] })));
+    Node.start(stage, { id, ...tables, sets: [`listen.peer=${peers[index]}`, `cluster.seeds=${peers}`, "security.insecure=true", ...sets] })));
   await Promise.all(nodes.map((node) => node.belfry("wait", "--replicas")));
   return nodes;
 }

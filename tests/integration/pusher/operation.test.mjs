@@ -99,11 +99,11 @@ test("a reload adds and removes apps and keys, unless it is invalid", async (t) 
 });
 
 test("behind a proxy, strangers reach only Pusher's routes", async (t) => {
-  const node = await Node.start(stageOf(t), { sets: ["web.behind_proxy=true"] });
+  const node = await Node.start(stageOf(t), { users: [], sets: ["web.behind_proxy=true"] });
   const socket = await Socket.connect(node, from("203.0.113.9, 192.0.2.1"));
   await socket.subscribe("news");
   assert.match((await node.belfry("sessions"))[0].address, /^192\.0\.2\.1\b/);
-  for (const headers of [from("192.0.2.1").headers, from("127.0.0.1").headers, { forwarded: "for=192.0.2.1" }, { "x-real-ip": "192.0.2.1" }]) {
+  for (const headers of [{}, from("192.0.2.1").headers]) {
     for (const route of ["POST /publish", "GET /subscribe", "GET /fetch", "POST /pull", "GET /.well-known/mercure"]) {
       const [method, path] = route.split(" ");
       const response = await fetch(`${node.url}${path}?topic=shop.events.news`, { method, headers });
@@ -114,13 +114,8 @@ test("behind a proxy, strangers reach only Pusher's routes", async (t) => {
   assert.equal((await fetch(`${node.url}/pusher-resume.js`, from("192.0.2.1"))).status, 200);
   const query = node.server().createSignedQueryString({ method: "GET", path: "/apps/shop/channels" });
   assert.equal((await fetch(`${node.url}/apps/shop/channels?${query}`, from("192.0.2.1"))).status, 200);
-  await node.publish({ topic: "shop.events.news", payload: "from this machine" });
+  await node.belfry("pub", "shop.events.news", "from this machine");
   await becomes(() => socket.all("message"), ["from this machine"]);
-});
-
-test("security.insecure opens the other routes", async (t) => {
-  const node = await Node.start(stageOf(t), { sets: ["web.behind_proxy=true", "security.insecure=true"] });
-  assert.equal((await fetch(`${node.url}/publish?topic=a`, { method: "POST", ...from("192.0.2.1") })).status, 200);
 });
 
 test("with users, an app needs no login, and the other routes keep their permissions", async (t) => {

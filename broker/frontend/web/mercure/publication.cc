@@ -61,7 +61,7 @@ std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& req
   if (!request.HasType(belfry::http::kFormType)) {
     return Refuse(requester, 415, "send the update as application/x-www-form-urlencoded");
   }
-  const auto form = Query::Parse(request.body);
+  const auto form = ReadForm(request.body, requester.admission());
   if (!form.ok()) return Refuse(requester, form.status());
   core::Broker& broker = requester.broker();
   auto update = Update::Read(*form, broker.limits().topic_bytes_max);
@@ -85,18 +85,13 @@ std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& req
     note_refusal(update->topics.front(), ErrorCode::kPayloadTooLarge);
     return Refuse(requester, ErrorCode::kPayloadTooLarge);
   }
-  // The update is copied for each topic, so it may be far larger than its request.
-  const size_t memory_limit = broker.node().memory.limit();
-  if (memory_limit != 0 && update->data.size() * update->topics.size() > memory_limit / 4 &&
-      update->topics.size() > 1) {
-    return Refuse(requester, 413,
-                  "the update's data, once for each of its topics, exceeds a quarter of "
-                  "limits.memory; name fewer topics, or raise the limit");
-  }
   if (update->type.size() + update->retry.size() + update->id.size() >
       broker.limits().attributes_bytes_max) {
     note_refusal(update->topics.front(), ErrorCode::kBadHeader);
     return Refuse(requester, ErrorCode::kBadHeader);
+  }
+  if (const Status status = requester.admission().Add(update->bytes()); !status.ok()) {
+    return Refuse(requester, status);
   }
   // A page that reconnects gets the update by a topic that has stored it.
   const core::ReplayCatalog* const replay = broker.node().replay;

@@ -82,11 +82,12 @@ class UpdateFormat final : public EventFormat {
       : matchers_(std::move(matchers)), lanes_(matchers_.size()), last_id_(std::move(last_id)) {}
 
   Kind kind() const override { return Kind::kMercure; }
-  void AddHeaders(bool is_seamless, Response& response) const override {
-    if (last_id_.empty()) return;
+  void AddHeaders(bool is_seamless, Response& response) override {
+    const std::string last_id = std::exchange(last_id_, {});
+    if (last_id.empty()) return;
     // 0.x has the second name.
     for (const char* const name : {"mercure-last-event-id", "last-event-id"}) {
-      response.headers.emplace_back(name, is_seamless ? last_id_ : kEarliest);
+      response.headers.emplace_back(name, is_seamless ? last_id : kEarliest);
     }
   }
   void OnResult(const core::SubscribeResult& result) override {
@@ -118,10 +119,12 @@ class UpdateFormat final : public EventFormat {
     // Other clients can write any header.
     return name.size() <= kIdBytesMax && IsPlainText(name) ? name : std::string_view();
   }
-  void Append(const wire::MessageView& message, const core::Position& /*position*/,
-              std::string& out) const override {
-    if (message.topic.starts_with(kSubscriptionsTopics))
-      return AppendSubscriptionEvent(message, out);
+  Unescaped Append(const wire::MessageView& message, const core::Position& /*position*/,
+                   std::string& out) const override {
+    if (message.topic.starts_with(kSubscriptionsTopics)) {
+      AppendSubscriptionEvent(message, out);
+      return {};
+    }
     message.headers.ForEach([&out](const wire::HeaderView& header) {
       if (header.value.find_first_of("\r\n") != std::string_view::npos) return;
       // Other clients can write any header.
@@ -129,7 +132,7 @@ class UpdateFormat final : public EventFormat {
       if (has_type) out += fmt::format("event: {}\n", header.value);
       if (header.key == kRetryHeader) out += fmt::format("retry: {}\n", header.value);
     });
-    AppendPayload(message.payload, out);
+    return AppendPayload(message.payload, out);
   }
 
  private:
@@ -158,7 +161,8 @@ class UpdateFormat final : public EventFormat {
   std::vector<std::optional<uint32_t>> lanes_;
   // The last private updates.
   std::deque<uint64_t> taken_;
-  const std::string last_id_;
+  // Until the response begins.
+  std::string last_id_;
 };
 
 // Puts the matchers into the order of the subscriptions.

@@ -82,6 +82,12 @@ StatusOr<Update> Update::Read(const Query& form, size_t topic_bytes_max) {
   return update;
 }
 
+size_t Update::bytes() const {
+  size_t each = data.size() + type.size() + retry.size() + id.size();
+  for (const std::string& topic : topics) each += topic.size() + 1;
+  return each * topics.size();
+}
+
 std::vector<v1::Publish> Update::Messages() const {
   v1::Publish message;
   message.set_payload(data);

@@ -19,6 +19,7 @@
 // topics. Source: draft-dunglas-mercure, "Publication".
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,8 @@ struct Update {
   static StatusOr<Update> Read(const Query& form, size_t topic_bytes_max);
   // Returns one message for each topic.
   std::vector<v1::Publish> Messages() const;
+  // Returns about their total size.
+  size_t bytes() const;
 };
 
 }  // namespace belfry::frontend::web::mercure

@@ -29,5 +29,21 @@ TEST(RequestBuilder, StoresNothingBeyondALimit) {
   EXPECT_LE(builder.request().headers.size(), static_cast<size_t>(taken) + 1);
 }
 
+TEST(RequestBuilder, CountsTheOverheadOfEachField) {
+  for (const char* const name : {"a", "origin", "host", "cookie"}) {
+    RequestBuilder builder(100);
+    for (int i = 0; i < 32'000; ++i) builder.AddHeader(name, "v");
+    ASSERT_TRUE(builder.refused()) << name;
+    EXPECT_LE(builder.request().headers.size(), 1'000U) << name;
+  }
+}
+
+TEST(RequestBuilder, KeepsTheOriginThatFollowsARefusal) {
+  RequestBuilder builder(100);
+  EXPECT_FALSE(builder.AddHeader("cookie", std::string(40'000, 'x')));
+  builder.AddHeader("origin", "https://shop.example");
+  EXPECT_EQ(builder.request().Header("origin"), "https://shop.example");
+}
+
 }  // namespace
 }  // namespace belfry::http

@@ -38,6 +38,50 @@ TEST_F(EndedRequestsTest, AnEvictedUploadLearnsWhy) {
   EXPECT_THAT(answer, testing::HasSubstr("NODE_MEMORY"));
 }
 
+TEST_F(EndedRequestsTest, ARequestCountsWhileItWaitsAndAStreamForgetsIt) {
+  Send("GET /fetch?topic=log.a HTTP/1.1\r\nhost: localhost\r\na: " + std::string(20'000, 'v') +
+       "\r\ncontent-length: 30000\r\n\r\n");
+  node_.broker().Publish(test::Message("log.a", "x"), core::Publisher::Trusted());
+  node_.broker().SendAppends(0, "");
+  node_.Settle();
+  Send(std::string(30'000, 'x'));
+  EXPECT_THAT(connection_.held_bytes(), testing::AllOf(testing::Gt(20'000U), testing::Lt(30'000U)));
+  node_.Settle();
+  connection_.Turn();
+
+  Send("GET /subscribe?topic=a HTTP/1.1\r\nhost: localhost\r\na: " + std::string(20'000, 'v') +
+       "\r\n\r\n");
+  for (int turn = 0; turn < 3; ++turn) {
+    node_.Settle();
+    connection_.Turn();
+  }
+  ASSERT_EQ(node_.broker().counters().sessions.value(), 1U);
+  EXPECT_LT(connection_.held_bytes(), 1'000U);
+  close(connection_.client());
+}
+
+TEST_F(EndedRequestsTest, AFetchThatIsEvictedWithinAPayloadDoesNotLookComplete) {
+  node_.broker().Publish(test::Message("log.a", std::string(900'000, '\1')),
+                         core::Publisher::Trusted());
+  node_.broker().SendAppends(0, "");
+  node_.Settle();
+  Send("GET /fetch?topic=log.a HTTP/1.1\r\nhost: localhost\r\n\r\n");
+  node_.Settle();
+  connection_.Turn();
+  EXPECT_THAT(connection_.held_bytes(),
+              testing::AllOf(testing::Gt(500'000U), testing::Lt(1'500'000U)));
+  connection_.Evict();
+  std::string answer;
+  std::string part(1 << 20, '\0');
+  for (int turn = 0; turn < 100; ++turn) {
+    connection_.Turn();
+    answer.append(part, 0, std::max<ssize_t>(read(connection_.client(), part.data(), 1 << 20), 0));
+  }
+  close(connection_.client());
+  EXPECT_THAT(answer, testing::StartsWith("HTTP/1.1 200 "));
+  EXPECT_FALSE(answer.ends_with("0\r\n\r\n"));
+}
+
 TEST_F(EndedRequestsTest, AnAbandonedFetchStopsReading) {
   const std::string payload(100'000, 'x');
   for (int i = 0; i < 200; ++i) {

@@ -37,6 +37,13 @@ TEST(WebConnection, AnHttp1ClientMayBeginInPieces) {
   EXPECT_TRUE(answer.starts_with("HTTP/1.1 200 OK\r\n")) << answer;
 }
 
+TEST(WebConnection, KeepAliveIsConfirmedToAnHttp10Client) {
+  const std::string request = "POST /publish?topic=a HTTP/1.0\r\nhost: localhost\r\n";
+  EXPECT_TRUE(AnswerToPieces(request + "\r\n").contains("connection: close"));
+  EXPECT_TRUE(AnswerToPieces(request + "Connection: Keep-Alive\r\n\r\n")
+                  .contains("connection: keep-alive"));
+}
+
 TEST(WebConnection, AnHttp2ClientMayBeginInPieces) {
   const std::string answer = AnswerToPieces("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
   ASSERT_GT(answer.size(), 9u);
