@@ -32,7 +32,9 @@ StatusOr<std::optional<std::string>> ReadHttpAnswer(std::string_view received, b
     return Unavailable("does not speak HTTP/1.1");
   }
   http::ReceivedResponse parsed = http::ParseResponse(received, ended);
-  if (parsed.stage == Stage::kMalformed) return Unavailable("sent a malformed response");
+  if (parsed.stage == Stage::kMalformed) {
+    return Unavailable(fmt::format("sent a malformed response ({})", parsed.reason));
+  }
   if (parsed.stage != Stage::kHead && parsed.response.status != 200) return NotOk(parsed);
   if (parsed.stage == Stage::kComplete) return std::move(parsed.response.body);
   if (ended) return Unavailable("closed the connection before the response was complete");

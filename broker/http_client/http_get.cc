@@ -34,12 +34,11 @@ StatusOr<std::unique_ptr<rpc::Transport>> TransportTo(const WebAddress& address,
   return transport;
 }
 
-// Returns the HTTP status, or 0 if the head is incomplete or the response is malformed.
+// Returns the HTTP status, or 0 if the head is incomplete or malformed.
 int StatusIn(std::string_view received, bool ended) {
   using Stage = http::ReceivedResponse::Stage;
   const http::ReceivedResponse parsed = http::ParseResponse(received, ended);
-  const bool has_head = parsed.stage == Stage::kBody || parsed.stage == Stage::kComplete;
-  return has_head ? parsed.response.status : 0;
+  return parsed.stage == Stage::kHead ? 0 : parsed.response.status;
 }
 
 }  // namespace

@@ -20,18 +20,26 @@
 
 namespace belfry::http {
 
-// Sends one response. Call Answer once; or call BeginStream, then Stream any number of times, then
-// EndStream. A response to HEAD ends with BeginStream, and later calls are ignored.
-class Responder {
+// Takes output of unknown length: Stream any number of times, then EndStream.
+class Sink {
  public:
-  virtual void Answer(const Response& response) = 0;
-  virtual void BeginStream(const Response& response) = 0;
   virtual void Stream(std::string_view part) = 0;
-  // Like Stream, for bytes that many responses send.
+  // Like Stream, for bytes that many clients get.
   virtual void StreamShared(const Ref<const rpc::SharedBytes>& part) { Stream(part->view()); }
   virtual void EndStream() = 0;
   // Returns true if the output has room for more bytes.
   virtual bool writable() const = 0;
+
+ protected:
+  ~Sink() = default;
+};
+
+// Sends one response. Call Answer once; or call BeginStream, then Stream any number of times, then
+// EndStream. A response to HEAD ends with BeginStream, and later calls are ignored.
+class Responder : public Sink {
+ public:
+  virtual void Answer(const Response& response) = 0;
+  virtual void BeginStream(const Response& response) = 0;
   // Sends `response`, and hands the connection to the Talk that `open` returns. Call it within
   // Handler::Begin, instead of Answer. Returns false and does nothing unless this is HTTP/1.1.
   using Opener = std::function<std::unique_ptr<stream::Talk>(stream::Connection&)>;

@@ -222,7 +222,7 @@ ReceivedResponse ParseResponse(std::string_view received, bool ended) {
   settings.on_headers_complete = [](llhttp_t* parser) {
     kStateOf(parser).result.response.status = parser->status_code;
     if (parser->status_code >= 200) kStateOf(parser).result.stage = Stage::kBody;
-    return 0;
+    return CallbackResult(parser->status_code >= 100);
   };
   settings.on_body = [](llhttp_t* parser, const char* at, size_t size) {
     kStateOf(parser).result.response.body.append(at, size);
@@ -236,10 +236,16 @@ ReceivedResponse ParseResponse(std::string_view received, bool ended) {
   llhttp_t parser{};
   llhttp_init(&parser, HTTP_RESPONSE, &settings);
   parser.data = &state;
+  // The connection carries one response, so a sloppy header line cannot be taken for another.
+  llhttp_set_lenient_headers(&parser, 1);
   const llhttp_errno_t error =
       received.empty() ? HPE_OK : llhttp_execute(&parser, received.data(), received.size());
   if (state.result.stage == Stage::kComplete) return std::move(state.result);
-  if (error != HPE_OK) return {.stage = Stage::kMalformed};
+  if (error != HPE_OK) {
+    return {.stage = Stage::kMalformed,
+            .response = {.status = state.result.stage == Stage::kBody ? parser.status_code : 0},
+            .reason = llhttp_get_error_reason(&parser)};
+  }
   // A body without a length ends with the connection.
   if (ended) llhttp_finish(&parser);
   return std::move(state.result);

@@ -84,8 +84,10 @@ class RequestReader {
 struct ReceivedResponse {
   enum class Stage : uint8_t { kHead, kBody, kComplete, kMalformed };
   Stage stage = Stage::kHead;
-  // Valid from kBody on. Header names are in lower case.
+  // Valid from kBody on. Header names are in lower case. kMalformed has only the status, which is 0
+  // unless the fault is in the body.
   Response response{};
+  // The reason phrase, or what is malformed.
   std::string reason{};
 };
 // `ended` is true if the server has closed the connection.

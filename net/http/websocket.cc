@@ -29,13 +29,13 @@ bool HeaderContains(const Request& request, std::string_view header, std::string
   return absl::AsciiStrToLower({value.data(), value.size()}).find(token) != std::string::npos;
 }
 
-std::string WebSocketFrame(uint8_t opcode, std::string_view payload) {
+std::string WebSocketFrame(uint8_t opcode, std::string_view payload, size_t growth = 0) {
   constexpr uint8_t kFinal = 0x80;
   constexpr size_t kShortMax = 125;
-  const size_t size = payload.size();
+  const size_t size = payload.size() + growth;
   const int length_bytes = size <= kShortMax ? 0 : size <= UINT16_MAX ? 2 : 8;
   std::string frame;
-  frame.reserve(2 + length_bytes + size);
+  frame.reserve(2 + length_bytes + payload.size());
   frame += static_cast<char>(kFinal | opcode);
   frame += static_cast<char>(length_bytes == 0 ? size : length_bytes == 2 ? 126 : 127);
   for (int byte = length_bytes - 1; byte >= 0; --byte) {
@@ -91,8 +91,7 @@ struct WebSocket::Callbacks {
   }
   static ssize_t Send(wslay_event_context* /*wslay*/, const uint8_t* bytes, size_t size,
                       int /*flags*/, void* self) {
-    Of(self).connection_.output().Append({reinterpret_cast<const char*>(bytes), size});
-    Of(self).connection_.Send();
+    Of(self).output_.Stream({reinterpret_cast<const char*>(bytes), size});
     return static_cast<ssize_t>(size);
   }
   static void OnFrame(wslay_event_context* /*wslay*/,
@@ -160,9 +159,7 @@ void WebSocket::OnInput(std::string_view bytes) {
   if (failed || wslay_event_want_read(wslay_.get()) == 0) End();
 }
 
-bool WebSocket::reading() const {
-  return closed_ || connection_.output().size() < rpc::kHighWaterBytes;
-}
+bool WebSocket::reading() const { return closed_ || wire_.writable(); }
 
 void WebSocket::OnSilence() {
   const Duration silent_for = connection_.reactor().now() - heard_at_;
@@ -177,29 +174,51 @@ std::string WebSocket::FrameOf(std::string_view text) {
   return WebSocketFrame(WSLAY_TEXT_FRAME, text);
 }
 
+std::string WebSocket::FrameOf(std::string_view text, size_t growth, Unescaped& unescaped) {
+  std::string frame = WebSocketFrame(WSLAY_TEXT_FRAME, text, growth);
+  unescaped.begin += frame.size() - text.size();
+  unescaped.end += frame.size() - text.size();
+  return frame;
+}
+
+void WebSocket::Wire::Stream(std::string_view part) {
+  connection_.output().Append(part);
+  connection_.Send();
+}
+
+void WebSocket::Wire::StreamShared(const Ref<const rpc::SharedBytes>& part) {
+  connection_.output().AppendShared(part);
+  connection_.Send();
+}
+
+bool WebSocket::Wire::writable() const {
+  return connection_.output().size() < rpc::kHighWaterBytes;
+}
+
 void WebSocket::SendFrame(std::string_view frame) {
-  if (Admit(frame.size())) connection_.output().Append(frame);
+  if (Admit(frame.size())) output_.Stream(frame);
 }
 
 bool WebSocket::Admit(size_t frame_bytes) {
   if (closed_) return false;
-  if (connection_.output().size() > kOutputBytesMax + largest_frame_) {
+  if (connection_.output().size() + output_.held_bytes() > kOutputBytesMax + largest_frame_) {
+    output_.Cut();
     Close(kTryAgainLater, "the client does not read");
     return false;
   }
   largest_frame_ = std::max(largest_frame_, frame_bytes);
-  connection_.Send();
   return true;
 }
 
 bool WebSocket::writable() const {
   if (closed_) return false;
-  const bool is_full = connection_.output().size() >= rpc::kHighWaterBytes;
+  const bool is_full = !output_.writable();
   was_full_ = was_full_ || is_full;
   return !is_full;
 }
 
 bool WebSocket::OnRoom() {
+  output_.Flush();
   if (!was_full_ || !writable()) return false;
   was_full_ = false;
   handler_->OnRoom();
@@ -209,6 +228,7 @@ bool WebSocket::OnRoom() {
 // ---- closing
 
 bool WebSocket::Evict() {
+  output_.Cut();
   if (!closed_) handler_->OnEvicted();
   Close(kTryAgainLater, "NODE_MEMORY");
   return false;
@@ -223,7 +243,7 @@ void WebSocket::Close(uint16_t code, std::string_view reason) {
   if (closed_) return;
   std::string payload = {static_cast<char>(code >> 8), static_cast<char>(code)};
   payload += reason.substr(0, kReasonBytesMax);
-  connection_.output().Append(WebSocketFrame(WSLAY_CONNECTION_CLOSE, payload));
+  output_.Stream(WebSocketFrame(WSLAY_CONNECTION_CLOSE, payload));
   End();
 }
 

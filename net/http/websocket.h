@@ -15,6 +15,7 @@
 #include <string_view>
 #include <utility>
 
+#include "net/http/paced_output.h"
 #include "net/http/request.h"
 #include "net/http/response.h"
 #include "net/reactor/timer.h"
@@ -60,10 +61,12 @@ class WebSocket final : public stream::Talk {
   void SetLimits(const Limits& limits);
 
   static std::string FrameOf(std::string_view text);
+  // For a text that still grows by `growth` bytes. Moves `unescaped` to its place in the frame.
+  static std::string FrameOf(std::string_view text, size_t growth, Unescaped& unescaped);
   // Sends a frame from FrameOf. Closes the socket if the client has left megabytes unread.
   void SendFrame(std::string_view frame);
-  void SendFrame(const Ref<const rpc::SharedBytes>& frame) {
-    if (Admit(frame->view().size())) connection_.output().AppendShared(frame);
+  void SendFrame(const Ref<const rpc::SharedBytes>& frame, Unescaped unescaped) {
+    if (Admit(frame->view().size())) output_.Stream(frame, unescaped);
   }
   void SendText(std::string_view text) { SendFrame(FrameOf(text)); }
   bool writable() const;
@@ -78,13 +81,25 @@ class WebSocket final : public stream::Talk {
   bool behind() const override { return false; }
   void EndInput() override { End(); }
   bool OnRoom() override;
-  size_t held_bytes() const override { return message_bytes_; }
+  size_t held_bytes() const override { return message_bytes_ + output_.held_bytes(); }
   bool Evict() override;
   void GoAway() override;
-  bool ending() const override { return closed_; }
+  bool ending() const override { return closed_ && output_.idle(); }
 
  private:
   struct Callbacks;
+  class Wire final : public Sink {
+   public:
+    explicit Wire(stream::Connection& connection) : connection_(connection) {}
+
+    void Stream(std::string_view part) override;
+    void StreamShared(const Ref<const rpc::SharedBytes>& part) override;
+    void EndStream() override {}
+    bool writable() const override;
+
+   private:
+    stream::Connection& connection_;
+  };
 
   // Returns true if a frame of this size may be appended to the output.
   bool Admit(size_t frame_bytes);
@@ -92,6 +107,8 @@ class WebSocket final : public stream::Talk {
   void End();
 
   stream::Connection& connection_;
+  Wire wire_{connection_};
+  PacedOutput output_{wire_};
   const Duration silence_;
   const uint16_t silent_code_;
   reactor::TokenBucket frames_;

@@ -110,7 +110,7 @@ class ByAsking(UpgradeCase):
     def start(self, name, config, *sets, is_local=True):
         """Its settings are in a file, in arguments and in a variable, as a drop-in may have them."""
         (self.folder / f"{name}.toml").write_text(f"{config}[store]\nballast = 0\n")
-        sets = (f"node.id={name}", f"node.data_dir={name}", f"node.runtime_dir={name}.run",
+        sets = (f"node.id={name}", f"node.data_dir={name}", f"node.runtime_dir={name}.run", "security.insecure=true",
                 "listen.grpc=127.0.0.1:0", "listen.peer=127.0.0.1:0", "session.drain_window=0s", *sets)
         with mock.patch.dict(os.environ, BELFRYD_LISTEN__HTTP=f"127.0.0.1:{self.stage.hold_port()}"):
             broker, ports = self.stage.start(name, "belfryd", "--config", f"{name}.toml",

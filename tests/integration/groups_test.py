@@ -348,7 +348,8 @@ class TeamsInACluster(Teams, ClusterCase):
         config, nodes = self.configuration(), []
         for name in "abc":
             nodes.append(self.start(name, *(node.peer for node in nodes), config=config, sets=(
-                "listen.web=127.0.0.1:0", "cluster.nodes=a,b,c", f"node.data_dir={self.stage.folder}/{name}")))
+                "listen.web=127.0.0.1:0", "cluster.nodes=a,b,c", f"node.data_dir={self.stage.folder}/{name}",
+                "security.insecure=true")))
         for node in nodes:
             self.await_ready(node.server)
         self.nodes = [node.ports for node in nodes]

@@ -86,9 +86,9 @@ export const LISTENERS = {
   },
   // The node takes no large frame from a WebSocket.
   'WebSocket': {
-    async subscribe(site) {
-      const text = JSON.stringify({ event: 'pusher:subscribe', data: { channel: CHANNEL } });
-      return ask(await openWebSocket(site), Buffer.from([0x81, 0x80 | text.length, 0, 0, 0, 0, ...Buffer.from(text)]), 'subscription_succeeded');
+    async subscribe(site, channel = CHANNEL, answer = 'subscription_succeeded') {
+      const text = JSON.stringify({ event: 'pusher:subscribe', data: { channel } });
+      return ask(await openWebSocket(site), Buffer.from([0x81, 0x80 | text.length, 0, 0, 0, 0, ...Buffer.from(text)]), answer);
     },
   },
 };

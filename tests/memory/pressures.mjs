@@ -118,6 +118,15 @@ const concurrentReaders = (path, character = 'x', grows = 1) => async site => {
   assert.ok(sizes.every(size => size > grows * bytes));
 };
 
+/** Each new subscriber of a Pusher cache channel gets its own copy of the last event. */
+async function cachedControlCharacters(site) {
+  const bytes = 2.5 * MiB;
+  await (await site.client()).publish('1.cache.cache-a', '\x01'.repeat(bytes), STORED);
+  const sockets = await each(32, 32, async () => (await LISTENERS.WebSocket.subscribe(site, 'cache-a', '\\u0001')).resume());
+  await eventually('all sockets have the event', () => sockets.every(socket => socket.destroyed || socket.bytesRead > 6 * bytes));
+  assert.ok(sockets.every(socket => !socket.destroyed));
+}
+
 /** Sends this request until the node takes it. */
 const insistOn = (site, path, options) => eventually('the node takes the batch', async () => {
   // The node closes the connection of an upload that it evicts.
@@ -220,6 +229,7 @@ export const PRESSURES = {
   'concurrent fetches of control characters': [{}, concurrentReaders('/fetch?', '\x01', 6)],
   'event streams of control characters': [{}, concurrentReaders('/subscribe?format=json&', '\x01', 6)],
   'event streams of line breaks': [{}, concurrentReaders('/subscribe?', '\n', 7)],
+  'WebSockets of control characters': [{}, cachedControlCharacters],
   'HTTP batches': [{}, batches(10_000)],
   'compressed HTTP batches': [{ slowDisk: true }, batches(10_000, compressed)],
   'compressed HTTP batches of large messages': [{ slowDisk: true }, batches(4, compressed)],

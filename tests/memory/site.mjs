@@ -29,6 +29,10 @@ key = "key"
 secret_file = "secret"
 
 [[topics]]
+match = "1.cache.>"
+replay = "disk"
+
+[[topics]]
 match = "cache.>"
 replay = "memory"
 keys = 100000

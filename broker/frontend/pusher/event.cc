@@ -14,6 +14,8 @@
 namespace belfry::frontend::pusher {
 namespace {
 
+using belfry::http::Unescaped;
+
 // Up to the value of "data".
 std::string BeginFrame(std::string_view name, std::string_view channel, size_t data_bytes) {
   std::string text;
@@ -77,11 +79,16 @@ Event Event::Of(const wire::MessageView& message) {
   // A client's data goes on as the JSON that it was.
   if (of_client && json::JsonText::Parse(message.payload).ok()) {
     text += message.payload;
+  } else if (Unescaped::IsWorthIt(message.payload)) {
+    event.unescaped = Unescaped::Append(message.payload, &AppendJsonEscaped, text += '"');
+    text += '"';
   } else {
     AppendJsonString(message.payload, text);
   }
   if (of_client && !headers.user.empty()) AppendJsonString(headers.user, text += R"(,"user_id":)");
-  event.bytes = rpc::SharedBytes::Of(belfry::http::WebSocket::FrameOf(text += '}'));
+  const size_t growth = event.unescaped ? Unescaped::GrowthOf(message.payload) : 0;
+  event.bytes =
+      rpc::SharedBytes::Of(belfry::http::WebSocket::FrameOf(text += '}', growth, event.unescaped));
   return event;
 }
 

@@ -14,7 +14,7 @@
 #include "broker/api/encoded_records.h"
 #include "broker/core/message/record.h"
 #include "common/wire/message_view.h"
-#include "net/rpc/byte_chain.h"
+#include "net/http/paced_output.h"
 
 namespace belfry::frontend::pusher {
 
@@ -46,6 +46,7 @@ struct Event {
   Kind kind = Kind::kUncounted;
   // The frame. Null if there is none.
   Ref<const rpc::SharedBytes> bytes{};
+  belfry::http::Unescaped unescaped{};
   // The id of the socket that is excluded from the event.
   std::string except{};
   int64_t time_unix_us = 0;

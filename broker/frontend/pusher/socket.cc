@@ -398,7 +398,7 @@ void Socket::Deliver(uint32_t lane, const Event& event, const core::Position& po
   } else if (event.kind == Event::Kind::kTerminate) {
     CloseWith(wire_, Code::kUnauthorized, "the app has terminated this user's connections");
   } else if (event.bytes && !IsOwnId(event.except)) {
-    wire_.SendFrame(event.bytes);
+    wire_.SendFrame(event.bytes, event.unescaped);
   }
 }
 

@@ -253,7 +253,12 @@ void Socket::Channel::OnEvent(const Event& event, const core::Position& position
   const bool is_counted = is_sent && event.kind == Event::Kind::kCounted;
   if (is_counted) SendPosition(position);
   if (is_sent && event.bytes) {
-    subscribed() ? socket_.wire_.SendFrame(event.bytes) : Send(event.bytes->view());
+    if (subscribed() || event.unescaped) {
+      SendHeld();
+      socket_.wire_.SendFrame(event.bytes, event.unescaped);
+    } else {
+      Send(event.bytes->view());
+    }
   }
   if (is_counted) client_position_ = next;
   SendPosition(next);

@@ -15,7 +15,6 @@
 #include "broker/core/replay/replay_start.h"
 #include "broker/core/session/session_sink.h"
 #include "broker/frontend/web/http.h"
-#include "broker/frontend/web/paced_body.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::frontend::web {

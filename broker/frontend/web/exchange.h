@@ -15,7 +15,6 @@
 #include "broker/api/admission.h"
 #include "broker/api/caller.h"
 #include "broker/frontend/web/http.h"
-#include "broker/frontend/web/paced_body.h"
 #include "common/status.h"
 
 namespace belfry::frontend::web {

@@ -5,6 +5,7 @@
 // Threads: values.
 #pragma once
 
+#include "net/http/paced_output.h"
 #include "net/http/query.h"
 #include "net/http/request.h"
 #include "net/http/response.h"
@@ -14,5 +15,6 @@ namespace belfry::frontend::web {
 using belfry::http::Query;
 using belfry::http::Request;
 using belfry::http::Response;
+using belfry::http::Unescaped;
 
 }  // namespace belfry::frontend::web

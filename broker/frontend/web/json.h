@@ -10,7 +10,7 @@
 
 #include "broker/core/message/gap.h"
 #include "broker/core/message/position.h"
-#include "broker/frontend/web/paced_body.h"
+#include "broker/frontend/web/http.h"
 #include "common/wire/message_view.h"
 
 namespace belfry::frontend::web {

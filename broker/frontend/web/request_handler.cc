@@ -155,7 +155,7 @@ class RequestHandler final : public belfry::http::Handler, private Requester {
   Request request_;
   const SenderPage page_;
   Responder& responder_;
-  PacedBody body_{responder_};
+  belfry::http::PacedOutput body_{responder_};
   bool is_routed_ = false;
   bool is_streaming_ = false;
   std::optional<api::LoginAttempt> attempt_;

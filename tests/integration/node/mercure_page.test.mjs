@@ -94,7 +94,8 @@ before(async () => {
   const seeds = ports.map(port => `${HOST}:${port}`).join(',');
   await Promise.all(NODES.map(async (name, index) => {
     const sets = [`node.id=${name}`, `node.data_dir=${name}`, 'listen.web=127.0.0.1:0', 'listen.grpc=127.0.0.1:0',
-      'listen.http=', `listen.peer=${HOST}:${ports[index]}`, `cluster.seeds=${seeds}`, 'cluster.join_timeout=2s'];
+      'listen.http=', `listen.peer=${HOST}:${ports[index]}`, `cluster.seeds=${seeds}`, 'cluster.join_timeout=2s',
+      'security.insecure=true'];
     const words = ['--config', 'belfry.toml', ...sets.flatMap(set => ['--set', set])];
     nodes[name] = await stage.start(name, 'belfryd', words);
   }));

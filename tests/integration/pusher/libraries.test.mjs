@@ -209,6 +209,14 @@ for (const [layout, topics] of Object.entries(layouts)) describe(layout, () => {
     await becomes(() => channel.heard.slice(1), [["named", { by: "grpc" }], ["message", "redis"], ["message", "http"]]);
   });
 
+  test("a large event of control characters arrives whole and in order", async () => {
+    const channel = await join("escaped");
+    const payloads = ["before", "\x01ü\r\n\"".repeat(100_000), "after"];
+    await node.publish(payloads.map((payload) => ({ topic: "shop.events.escaped", payload })));
+    await becomes(() => channel.all("message").length, 3);
+    assert.deepEqual(channel.all("message"), payloads);
+  });
+
   test("gRPC, Redis and HTTP clients receive events and client events", async () => {
     const channel = await join("private-outbound");
     for (const [area, send] of [

@@ -144,6 +144,15 @@ TEST(RequestReader, TrailersAndChunkExtensionsHaveAnEnd) {
   EXPECT_EQ(RefusalOf(head + "1;" + std::string(1'000'000, 'a')), 431);
 }
 
+TEST(ParseResponse, AMalformedBodyLeavesTheStatus) {
+  const std::string head = "HTTP/1.1 200 OK\r\nTransfer-Encoding : chunked\r\n\r\n";
+  const ReceivedResponse parsed = ParseResponse(head + "x\r\n", /*ended=*/false);
+  EXPECT_EQ(parsed.stage, ReceivedResponse::Stage::kMalformed);
+  EXPECT_EQ(parsed.response.status, 200);
+  EXPECT_EQ(ParseResponse("HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n", false).response.status,
+            0);
+}
+
 TEST(RequestReader, ReportsExpect100ContinueOnce) {
   RequestReader reader(100);
   reader.Read("POST / HTTP/1.1\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n");
