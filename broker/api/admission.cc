@@ -54,8 +54,7 @@ Status Admission::Grow() {
                                          {{"address", caller_.address()}, {"why", "NODE_MEMORY"}});
   return Unavailable(
       "NODE_MEMORY: the node has no memory for this batch now, and published none of it; try "
-      "again, "
-      "or send smaller batches");
+      "again, or send smaller batches");
 }
 
 }  // namespace belfry::api

@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <span>
 #include <string>
-#include <string>
 #include <string_view>
 #include <variant>
 #include <vector>

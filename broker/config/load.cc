@@ -127,8 +127,8 @@ std::string Shown(const Literal& literal) {
 Status SetKey(const std::string& where, const Key& key, const Literal& literal, Config& config) {
   if (key.shown != nullptr && literal.text.ends_with("***")) {
     return InvalidArgument(fmt::format(
-        "{}: {} ends with the *** by which --print-config hides a secret; give the whole URL", where,
-        key.name));
+        "{}: {} ends with the *** by which --print-config hides a secret; give the whole URL",
+        where, key.name));
   }
   if (SetValue(config, key, literal)) return {};
   const bool hides = key.shown != nullptr && literal.type != Literal::Type::kStrings;

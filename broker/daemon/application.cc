@@ -419,7 +419,8 @@ Status Application::StartListeners(const reactor::Acceptor::Options& accept) {
     listeners_.push_back(std::move(redis));
   }
   if (!config_.listen.web.empty()) {
-    auto web = std::make_unique<WebListener>(config_, command_line_.dev, shared_, SourcesOfPusher());
+    auto web =
+        std::make_unique<WebListener>(config_, command_line_.dev, shared_, SourcesOfPusher());
     web_ = web.get();
     listeners_.push_back(std::move(web));
   }

@@ -213,8 +213,9 @@ ReceivedResponse ParseResponse(std::string_view received, bool ended) {
   settings.on_header_value_complete = [](llhttp_t* parser) {
     auto& [result, name, value] = kStateOf(parser);
     // Trailers are not headers.
-    if (result.stage == Stage::kHead)
+    if (result.stage == Stage::kHead) {
       result.response.headers.emplace_back(name, WithoutSpace(value));
+    }
     name.clear();
     value.clear();
     return 0;

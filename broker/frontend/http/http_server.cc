@@ -39,7 +39,8 @@ constexpr char kNoToken[] =
 
 constexpr char kOtherName[] =
     "this broker listens on loopback and shows its status and metrics only for requests to "
-    "localhost or an IP address, such as http://127.0.0.1:7452/status.json, or to a host in console.origins\n";
+    "localhost or an IP address, such as http://127.0.0.1:7452/status.json, or to a host in "
+    "console.origins\n";
 
 // Its scripts and styles are files of this server, and it talks to nobody else.
 constexpr char kPolicy[] =

@@ -53,8 +53,8 @@ int HttpStatusOf(const Status& status);
 
 struct HttpServerSettings : HttpListener::Options {
   // It listens on loopback alone. Then what shows names of clients and topics (the .json pages,
-  // /metrics) is only for who asks for an address or localhost: a page from elsewhere can make a name of its own
-  // lead here, and would read it in the browser of whoever opens that page (DNS rebinding).
+  // /metrics) is only for who asks for an address or localhost: a page from elsewhere can make
+  // a name of its own lead here, and would read it in the browser that opens it (DNS rebinding).
   bool loopback = false;
   // The valid entries of console.origins, whose host names are accepted too.
   std::vector<std::string> origins{};
