@@ -482,9 +482,9 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
       server_->Stop();
       // It must not dial a node that it knows, or that has just come, either.
       reactors_.front()->reactor().Call([this] {
- mesh_->membership().Leave();
- mesh_->Stop();
- });
+        mesh_->membership().Leave();
+        mesh_->Stop();
+      });
     };
   }
   const auto take_settings = [this, rules = FileRulesOf(config.topics),
