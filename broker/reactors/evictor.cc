@@ -85,7 +85,6 @@ bool Evictor::Run() {
   // Below kEvict a round evicts nothing, but it gives each reactor a turn, which ends with
   // shedding.
   const bool is_urgent = level >= MemoryLevel::kRefuseSubscribers;
-  Pause(true);
   const bool has_evicted = EvictConnections(is_urgent) || (is_urgent && EvictSessions());
   Pause(false);
   return has_evicted;
@@ -169,6 +168,8 @@ bool Evictor::Round(std::vector<Claim> claims,
 }
 
 void Evictor::OnEach(const Work& work) {
+  // Also those that an earlier step has let go on, which would otherwise grow until the round ends.
+  Pause(true);
   std::vector<std::future<void>> results;
   for (size_t index = 0; index < reactors_.size(); ++index) {
     const auto done = std::make_shared<std::promise<void>>();

@@ -23,6 +23,8 @@ struct Request {
   // Names are in lower case. HTTP/2's ":authority" appears as "host".
   std::vector<std::pair<std::string, std::string>> headers{};
   std::string body{};
+  // The total size of the names and values that the client sent.
+  size_t header_text_bytes = 0;
 
   std::string_view path() const { return std::string_view(target).substr(0, target.find('?')); }
   std::string_view parameters() const {
@@ -44,11 +46,11 @@ struct Request {
     });
   }
   bool reads() const { return method == "GET" || method == "HEAD"; }
-  // Returns the memory that the request takes.
+  // Returns the memory that the request takes. It visits no header, because each eviction asks
+  // every request of a connection.
   size_t held_bytes() const {
-    size_t bytes = target.size() + body.size() + headers.capacity() * sizeof(headers.front());
-    for (const auto& [name, value] : headers) bytes += name.size() + value.size();
-    return bytes;
+    return target.size() + body.size() + headers.capacity() * sizeof(headers.front()) +
+           header_text_bytes;
   }
   // Frees the body's memory, which clear() would keep.
   void DropBody() { std::string().swap(body); }

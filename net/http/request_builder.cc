@@ -72,6 +72,7 @@ bool RequestBuilder::AddHeader(std::string_view name, std::string_view value) {
     if (is_needed) SetHeader(name, value, request_);
     return false;
   }
+  request_.header_text_bytes += name.size() + value.size();
   if (name == "cookie" && cookies_at_) {
     headers[*cookies_at_].second.append("; ").append(value);
     return true;
