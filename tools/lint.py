@@ -31,7 +31,7 @@ from typing import NamedTuple
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 FIRST_RELEASE = "66f4e1b"
-CHECKED = "305cf94b"
+CHECKED = "1ba284bd"
 # A change of these concerns every file.
 SETTINGS = (".clang-tidy", ".clang-format")
 # The client library for Python and its users. mypy takes their settings from the library.
