@@ -190,6 +190,42 @@ class Clusters(ClusterCase):
                 self.assertEqual("notes.> has 1" in changed, store != "zones-3", changed)
                 self.doCleanups()
 
+    def start_early_cluster(self):
+        nodes = self.start_cluster()
+        for node in nodes:
+            self.await_ready(node.server)
+        return nodes
+
+    def assert_has(self, node, expected):
+        found = {each["topic"]: each for each in self.of(node, "topics")}
+        for topic, wanted in expected.items():
+            self.assertEqual(known(found[topic], wanted["shown"]), wanted["shown"], topic)
+            self.assertEqual(known(self.of(node, "fetch", topic), wanted["messages"]), wanted["messages"], topic)
+
+    def test_a_stopped_cluster_of_each_early_release_goes_on(self):
+        for release in "0.1", "0.2", "0.3":
+            with self.subTest(release=release):
+                self.setUp()
+                shutil.unpack_archive(STORES / f"cluster-{release}/nodes.tar.xz", self.stage.folder)
+                expected = json.loads((self.stage.folder / "expected.json").read_text())
+                nodes = self.start_early_cluster()
+                self.assert_has(nodes[1], expected)
+                if release == "0.3":
+                    self.assertEqual(self.of(nodes[2], "get", "rooms.1", "owner")[0]["payload"], "latest")
+                    jobs = self.of(nodes[2], "sub", "audit.>", "--group", "billing", "--count", "1")
+                    self.assertEqual([each["payload"] for each in jobs if "payload" in each], ["salt for audit.eu"])
+                for topic, wanted in expected.items():
+                    self.of(nodes[2], "pub", topic, "more", "--ack", "stored")
+                    shown = wanted["shown"]
+                    wanted["messages"].append({"payload": "more", "epoch": shown["epoch"], "offset": shown["head"]})
+                    shown["head"] += 1
+                # A change of settings needs a majority that counts.
+                self.of(nodes[0], "topic", "set", "later.>", "--replay", "disk")
+                for node in nodes:
+                    self.assertEqual(self.stage.end(node.process), 0)
+                self.assert_has(self.start_early_cluster()[0], expected)
+                self.doCleanups()
+
     def test_a_backup_with_the_state_of_groups_is_restored(self):
         backup = self.stage.folder / "backup"
         shutil.unpack_archive(STORES / "zones-3/backup.tar.xz", backup)

@@ -54,7 +54,7 @@ def fill(broker: make.Broker) -> None:
             broker.belfry("pub", topic, payload, "--ack", "stored")
     broker.belfry("sub", "orders.>", "--group", "billing", "--count", "1")
     broker.belfry("group", "set", "billing", "--deadline", "1h")
-    broker.belfry("wait", "--copies", "--timeout", "50s")
+    broker.belfry("wait", "--replicas", "--timeout", "50s")
 
 
 def main() -> None:
@@ -70,7 +70,7 @@ def main() -> None:
             for node in ZONES:
                 configure(folder / "zones" / node, node, brokers[0].peer if brokers else "")
                 brokers.append(make.Broker(programs, folder / "zones" / node))
-            brokers[0].belfry("wait", "--copies", "--timeout", "50s")
+            brokers[0].belfry("wait", "--replicas", "--timeout", "50s")
             if restored:
                 fill(brokers[0])
                 configure(folder / "edge", "d", brokers[0].peer)
