@@ -80,7 +80,7 @@ endfunction()
 # belfry_plan_build(ROOT): sets the variables of belfry_plan, with the prefix belfry_. ROOT is empty except in tests.
 # Large batches and late garbage collection save processor time, so the plan takes them if every core can still work.
 # With many cores, smaller batches spread better.
-set(belfry_plan cores memory_mib jobs batch collect_late spare_mib)
+set(belfry_plan cores memory_mib jobs batch collect_late compile_mib spare_mib)
 function(belfry_plan_build root)
   belfry_cores(cores "${root}")
   belfry_memory_mib(memory_mib "${root}")

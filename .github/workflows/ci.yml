@@ -44,7 +44,7 @@ jobs:
         run: >-
           docker run --rm --init --privileged --volume /dev:/dev --volume /tmp
           --volume "$PWD:/belfry" --volume "$RUNNER_TEMP/cache:/root/.cache" --workdir /belfry
-          --env CI --env CCACHE_MAXSIZE=2G toolchain
+          --env CI --env BELFRY_CI_MINUTES=230 --env CCACHE_MAXSIZE=2G toolchain
           sh -c 'git config --global safe.directory "*" && .ci/run'
       - name: Make the cache readable
         run: sudo chown -R "$USER" "$RUNNER_TEMP/cache"
