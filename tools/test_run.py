@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One run of ./dev test: it calls ctest, runs a few failed tests again, counts the results, and reports what took
-long and what is unsteady."""
+"""One run of ./dev test: it calls ctest, runs a few tests that timed out again, counts the results, and reports what
+took long and what is unsteady."""
 import functools
 import os
 import pathlib
@@ -13,14 +13,15 @@ from collections import Counter
 from typing import NamedTuple
 
 import build
+from test_failures import may_run_again
 
 # Of the hungriest tests, with their brokers and browsers.
 TEST_MIB = 1000
 SLOWEST = 10
-# On a busy machine a broker, its clients and a browser can miss any deadline: so few failures are tried again, alone.
+# ctest cuts the output in its report, where a failure must not be missed.
+OUTPUT_BYTES_MAX = 1 << 28
+# On a busy machine a broker, its clients and a browser can miss any deadline. More timeouts than this have a cause.
 AGAIN_MAX = 5
-# A sanitizer's finding is never a matter of luck.
-FINDING = re.compile(r"WARNING: ThreadSanitizer|ERROR: .*Sanitizer|: runtime error: ")
 # Tests remove their temporary files. Programs leave these: the folder in which a killed broker counts its failures, and
 # caches.
 OF_OTHER_PROGRAMS = re.compile(r"belfry-\d+-[0-9a-f]{16}$|node-compile-cache|\.?org\.chromium\.")
@@ -39,6 +40,8 @@ class Result(NamedTuple):
     outcome: str  # passed, skipped, failed
     seconds: float
     output: str
+    # By ctest: at its time limit, or before its start.
+    was_cut_off: bool
 
 
 class Suite(NamedTuple):
@@ -56,14 +59,14 @@ class Suite(NamedTuple):
         with tempfile.TemporaryDirectory(prefix="belfry-tests-", ignore_cleanup_errors=True) as temporary:
             os.chmod(temporary, 0o1777)  # some tests become another user
             words = ["ctest", "--test-dir", str(self.directory), "--output-on-failure", "--no-tests=error",
-                     "--output-junit", str(report), *options]
+                     "--output-junit", str(report), "--test-output-size-failed", str(OUTPUT_BYTES_MAX), *options]
             build.run_logged(f"testing {self.name}", words, log, {**os.environ, "TMPDIR": temporary})
             left = left_in(pathlib.Path(temporary))
         cases = xml.etree.ElementTree.parse(report).getroot().iter("testcase") if report.exists() else []
         if left:
             build.say(f"tests of {self.name} left files in $TMPDIR, now removed: {' '.join(left)}")
-        return ([Result(case.attrib["name"], outcome(case), float(case.attrib["time"]), case.findtext("system-out", ""))
-                 for case in cases], without_passed(log.read_text(errors="replace")))
+        return ([Result(case.attrib["name"], outcome(case), float(case.attrib["time"]), case.findtext("system-out", ""),
+                        was_cut_off(case)) for case in cases], without_passed(log.read_text(errors="replace")))
 
 
 class Run:
@@ -96,17 +99,20 @@ class Run:
             print(f"dev: skipped by themselves: {' '.join(skipped)}")
         if bad or not results:
             print(output, file=sys.stderr)
-        if second_try and 0 < len(bad) <= AGAIN_MAX and not FINDING.search(output):
-            self.doubtful.append((suite, [result for result in results if result.outcome == "failed"]))
+        late = [result for result in results
+                if result.outcome == "failed" and may_run_again(result.output, result.was_cut_off)]
+        if second_try and 0 < len(late) <= AGAIN_MAX:
+            self.doubtful.append((suite, late))
+            self.failed += len(bad) - len(late)
         else:
             self.failed += len(bad) if results else 1
 
     def test_again(self) -> None:
-        """Runs the few tests that failed once more, one at a time."""
+        """Runs the few tests that timed out, or failed to set up, once more, one at a time."""
         while self.doubtful:
             suite, bad = self.doubtful.pop(0)
             print(f"dev: once more, alone: {' '.join(first.name for first in bad)}", file=sys.stderr)
-            results, output = suite.run("--rerun-failed", again=True)
+            results, output = suite.run("-R", "|".join(f"^{re.escape(first.name)}$" for first in bad), again=True)
             lucky = [first for first in bad if first.name in names_of(results, "passed")]
             if len(lucky) < len(bad):
                 print(output, file=sys.stderr)
@@ -147,6 +153,10 @@ def outcome(case: xml.etree.ElementTree.Element) -> str:
     why = case.find("skipped")
     # A program that was not built is "skipped", too.
     return "skipped" if why is not None and why.get("message", "").startswith("SKIP_") else "failed"
+
+
+def was_cut_off(case: xml.etree.ElementTree.Element) -> bool:
+    return any(why.get("message") in ("Timeout", "Fixture dependency failed") for why in case)
 
 
 def without_passed(log: str) -> str:

@@ -134,6 +134,9 @@ class Dispatcher {
   void Dispatch(Instant now, bool more_coming);
   // Enforces deadlines, ends backoffs, and handles workers that are gone or stalled.
   void Tick(Instant now);
+  // Returns how many messages were taken back since the last call, because the inventories of their
+  // worker lacked them. Their redelivery counts no attempt.
+  uint64_t TakeUnlistedCount() { return std::exchange(unlisted_count_, 0); }
 
   // Returns the next messages to dead-letter. Each stays pending until OnDeadLetterStored.
   std::vector<DeadLetter> DeadLetters() const;
@@ -401,6 +404,7 @@ class Dispatcher {
   const v1::GroupSettings& settings_;
   bool by_key_;
   v1::GroupStatus& totals_;
+  uint64_t unlisted_count_ = 0;
   TaskBudget own_budget_;
   TaskBudget& budget_;
   uint64_t next_id_;

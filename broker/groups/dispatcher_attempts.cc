@@ -168,6 +168,7 @@ void Dispatcher::CheckInventory(Worker& worker, const v1::GroupRequest::Inventor
       lost.push_back(task);
     }
   }
+  unlisted_count_ += lost.size();
   for (; !lost.empty(); lost.pop_back()) MakeReady(lost.back());
 
   std::erase_if(listed, [this](uint64_t receipt) { return FindUnread(receipt) != nullptr; });

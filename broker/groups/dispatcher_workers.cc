@@ -377,6 +377,7 @@ bool Dispatcher::CheckWorker(Worker& worker, Instant now) {
     if (now < task->extended_until) continue;
     // One inventory may cross the delivery. Two do only under overload, so it is taken as lost.
     if (task->unlisted_since && *task->unlisted_since < worker.inventory_at) {
+      ++unlisted_count_;
       MakeReady(task);
       continue;
     }
@@ -405,7 +406,7 @@ void Dispatcher::RecallPrefetched(Instant now) {
     if (worker.has() <= worker.parallel || worker.open.tasks.empty()) continue;
     const Task& last = worker.open.tasks.back();
     const Instant since = std::max(last.sent_at, worker.asked_back_at);
-    // Older libraries report no clock, and never give messages back.
+    // A worker that reports no clock never gives messages back.
     if (!worker.clock_ahead_ms || !last.prefetched || now - since < kStalledAfter) continue;
     worker.asked_back_at = now;
     Send(worker, now, /*give_back=*/true);

@@ -490,6 +490,10 @@ void Group::Step() {
     next_check_ = now + kCheckEvery;
     dispatcher_->SetWallClock(now, broker().WallUnixMicros());
     dispatcher_->Tick(now);
+    if (const uint64_t count = dispatcher_->TakeUnlistedCount(); count != 0) {
+      context_.log.Info("consumer group redelivers messages that their worker has not reported",
+                        {{"group", name_}, {"messages", count}});
+    }
   }
   UpdateReaders();
   waiting_letters_.Step();

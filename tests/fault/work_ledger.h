@@ -45,7 +45,7 @@ struct WorkLedger {
   // Of handlers. Each has its number.
   std::atomic<uint32_t> calls;
   std::atomic<uint32_t> first_call[kMessagesMax];
-  // Of each message: how often it was handled, and the greatest Message::tries.
+  // Of each message: how often it was handled, and the greatest Message::attempt.
   std::atomic<uint8_t> handled[kMessagesMax];
   std::atomic<uint8_t> tries[kMessagesMax];
   // The test's publish has succeeded.

@@ -32,12 +32,18 @@ async function publishToNewSubscriber() {
   }
 }
 
+// While a log moves, a node holds a publish for 3 s and then refuses it. As the manual says, only those are sent again.
 async function post(count) {
-  const body = JSON.stringify(times(count, () => ({ topic: 'log.events', payload: next('stored') })));
-  const response = await fetch(`${web}/publish?ack=stored`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body });
-  const text = await response.text();
-  if (!response.ok) failed(text);
+  let unsent = times(count, () => ({ topic: 'log.events', payload: next('stored') }));
+  while (unsent.length > 0) {
+    const request = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(unsent) };
+    const results = await (await fetch(`${web}/publish?ack=stored`, request)).json();
+    if (!Array.isArray(results)) return failed(JSON.stringify(results));
+    for (const result of results) if (result.error !== undefined && !isRefusedForNow(result)) failed(JSON.stringify(result));
+    unsent = unsent.filter((_, at) => isRefusedForNow(results[at]));
+  }
 }
+const isRefusedForNow = ({ error }) => error === 'OWNER_AWAY';
 
 await serve({
   round: count => [publishToNewSubscriber(), ...times(count, at => publisher.publish(`live.${at % 2}`, next('live'))), post(count / 10)],

@@ -4,6 +4,7 @@ waiting for a condition."""
 import json
 import os
 import pathlib
+import re
 import shutil
 import socket
 import subprocess
@@ -57,7 +58,10 @@ class Stage:
         return program
 
     def start(self, name, *words):
-        """Starts one that writes a ports file. The process, and the ports."""
+        """Starts one that writes a ports file. The process, and the ports. Those that it is to choose are held, because
+        peers and clients keep dialling a broker that has ended, and must not find another test's."""
+        words = [re.sub(r"(listen\.\w+=127\.0\.0\.1:)0$", lambda given: f"{given[1]}{self.hold_port()}", str(word))
+                 for word in words]
         ports_file = self.folder / f"{name}.ports"
         ports_file.unlink(missing_ok=True)
         with open(self.folder / f"{name}.log", "ab") as log:

@@ -108,7 +108,8 @@ void BelfrydProcess::Launch() {
        {ProgramPath("belfryd"), std::string("--set"),
         "listen.grpc=127.0.0.1:" + std::to_string(held_grpc_port_.number()), std::string("--set"),
         "listen.http=127.0.0.1:" + std::to_string(held_http_port_.number()), std::string("--set"),
-        std::string("listen.peer=127.0.0.1:0"), std::string("--ports-file"), ports_path}) {
+        "listen.peer=127.0.0.1:" + std::to_string(held_peer_port_.number()),
+        std::string("--ports-file"), ports_path}) {
     words.push_back(word);
   }
   words.insert(words.end(), arguments_.begin(), arguments_.end());

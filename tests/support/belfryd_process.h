@@ -75,6 +75,7 @@ class BelfrydProcess {
   // After a restart the same ports are used again.
   HeldPort held_grpc_port_;
   HeldPort held_http_port_;
+  HeldPort held_peer_port_;
   pid_t pid_ = -1;
   // Since it first served.
   int grpc_port_ = 0;

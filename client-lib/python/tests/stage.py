@@ -2,6 +2,7 @@
 """What these tests share: brokers with the replay topics log.> and the key-value topics state.>, and waiting."""
 import asyncio
 import contextlib
+import ipaddress
 import json
 import os
 import pathlib
@@ -21,8 +22,9 @@ ROOT = PACKAGE.parent.parent
 BIN = pathlib.Path(os.environ.get("BELFRY_BIN") or ROOT / "build/release/bin").resolve()
 os.environ["BELFRYD"] = str(BIN / "belfryd")
 PATIENCE = 60  # seconds; nothing takes this long unless it is broken
-# Clients use 127.0.0.1, so none of their sockets can have the port of a broker that is away for a moment.
-HOST = "127.0.0.2"
+# Each process has its own address, so no other test can get the port of a broker that is away for a moment. A process
+# ID has at most 22 bits.
+HOST = str(ipaddress.IPv4Address("127.64.0.0") + os.getpid())
 TOPICS = """
 [[topics]]
 match = "log.>"

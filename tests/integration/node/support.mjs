@@ -13,9 +13,9 @@ export const bin = process.env.BELFRY_BIN || join(root, "build/release/bin");
 // Generous: two cores may be shared with other tests. Nothing waits this long unless it is broken.
 export const PATIENCE_MS = process.env.BELFRY_SANITIZER ? 240_000 : 60_000;
 
-// Where brokers of these tests listen. Other tests use 127.0.0.1, so none of their sockets can have the port of a
-// broker that is away for a moment.
-export const HOST = "127.0.0.2";
+// Where brokers of these tests listen. Each process has its own address, so no other test can get the port of a broker
+// that is away for a moment. A process ID has at most 22 bits.
+export const HOST = `127.${64 + (process.pid >> 16)}.${(process.pid >> 8) & 255}.${process.pid & 255}`;
 
 // Until `look` returns something true, which is returned.
 export async function eventually(what, look, patience = PATIENCE_MS) {
