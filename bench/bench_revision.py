@@ -63,28 +63,21 @@ def run(what, words, log):
 
 
 def binaries_of(commit):
-    """The folder of its release belfryd, built if need be."""
-    return built(commit, "belfryd", ROOT / "build/compare" / commit[:12]) / "bin"
+    """The folder of its release belfryd and belfry, built if need be."""
+    return built(commit, ROOT / "build/compare" / commit[:12], "belfryd", "belfry_cli") / "bin"
 
 
 def library_of(commit):
     """The same for libbelfry_client.so."""
-    return built(commit, "belfry_client", ROOT / "build/compare" / f"{commit[:12]}-client") / "client-lib"
+    return binaries_of(commit).with_name("client-lib")
 
 
 def load_of(commit, program):
     """The revision's own load generator. That of this tree may need symbols that an older client library lacks."""
-    return built(commit, program, ROOT / "build/compare" / f"{commit[:12]}-{program}") / "bin" / program
+    return built(commit, ROOT / "build/compare" / f"{commit[:12]}-{program}", program) / "bin" / program
 
 
-def compiler_options(source):
-    """A revision in C++20 gets the system's GCC, with which it was released."""
-    if "CMAKE_CXX_STANDARD 20" not in (source / "cmake/BelfryOptions.cmake").read_text():
-        return []
-    return ["-DCMAKE_C_COMPILER=/usr/bin/gcc", "-DCMAKE_CXX_COMPILER=/usr/bin/g++"]
-
-
-def built(commit, target, build):
+def built(commit, build, *targets):
     done = build / "complete"
     if done.exists():
         return build
@@ -97,9 +90,8 @@ def built(commit, target, build):
     if added.returncode != 0:
         raise Trouble(f"git worktree add failed: {added.stderr.strip()}")
     try:
-        run(f"configuring {commit[:12]}",
-            ["cmake", "--preset", "release", "-S", source, "-B", build, *compiler_options(source)], log)
-        run(f"building {commit[:12]}", ["cmake", "--build", build, "--target", target], log)
+        run(f"configuring {commit[:12]}", ["cmake", "--preset", "release", "-S", source, "-B", build], log)
+        run(f"building {commit[:12]}", ["cmake", "--build", build, "--target", *targets], log)
     finally:
         remove_worktree(source)
     done.touch()

@@ -27,10 +27,10 @@ DEV = build.directory_of("dev")
 # For ./dev test PATH: what it may take after compiling the file itself; and to build a program.
 TOUCHED_SECONDS = 40.0
 PROGRAM_SECONDS = 4.0
-# tests/scripts/CMakeLists.txt registers a rolling upgrade from each.
-RELEASES = ("66f4e1b", "63b2c2d", "99f1b71", "99d2c57", "5a70f08d")
+# The latest release, from which a cluster must roll to this version.
+RELEASE = "bccfccfa"
 LEFT_OUT = """left out: faults of disks and networks, the longer tests of clusters and libraries, most seeds of the
-simulations, the lists of released names, browsers, terminals, proxies, packages, containers, systemd and alerts.
+simulations, browsers, terminals, proxies, packages, containers, systemd and alerts.
 As root, ./dev test --tier extended runs them, and ./dev test --all both parts. tests/README.md lists further tiers."""
 
 
@@ -41,6 +41,12 @@ def scripts(name: str, directory: pathlib.Path, *selection: str) -> Suite:
 def has_room_for_both(directory: pathlib.Path) -> bool:
     """Whether the memory holds the compilers and the tests at the same time."""
     return build.machine(directory)["spare_mib"] >= at_once() * TEST_MIB
+
+
+def has_room_for_two_builds() -> bool:
+    """Whether the memory also holds the compilers of a second preset."""
+    machine = build.machine()
+    return machine["spare_mib"] >= machine["jobs"] * machine["compile_mib"] + at_once() * TEST_MIB
 
 
 def test_behaviour(name: str, preset: str, target: str, selection: tuple[str, ...], run: Run) -> None:
@@ -81,10 +87,11 @@ def test_other_build(label: str, run: Run) -> None:
 
 
 def test_upgrades(run: Run) -> None:
-    commits = [bench_revision.commit_of(release) for release in RELEASES]
-    if None in commits:
-        sys.exit("dev: the released versions are not in this clone; fetch the whole history: git fetch --unshallow")
-    os.environ["BELFRY_RELEASED_BIN"] = " ".join(str(bench_revision.binaries_of(commit)) for commit in commits)
+    commit = bench_revision.commit_of(RELEASE)
+    if commit is None:
+        sys.exit("dev: the released version is not in this clone; fetch the whole history: git fetch --unshallow")
+    os.environ["BELFRY_RELEASED_BIN"] = str(bench_revision.binaries_of(commit))
+    os.environ["BELFRY_RELEASE"] = commit
     test_labelled("upgrades", run, "belfry_scripted")
 
 
@@ -192,7 +199,10 @@ def main() -> int:
     parser.add_argument("tiers", metavar="TIER", nargs="*", help=", ".join(TIERS))
     parser.add_argument("--near", metavar="PATH", nargs="+", help="only the tests near to this file or folder")
     parser.add_argument("--new-inputs", action="store_true", help="try properties with new random inputs")
+    parser.add_argument("--has-room-for-two-builds", action="store_true", help="only answer that, by the exit status")
     options = parser.parse_args()
+    if options.has_room_for_two_builds:
+        return 0 if has_room_for_two_builds() else 1
     if not options.new_inputs:
         # Properties are tried with the same inputs each time, so that a change is not refused for what it did not do.
         os.environ.setdefault("RC_PARAMS", "seed=1")

@@ -6,7 +6,6 @@ import { createInterface } from 'node:readline';
 export const [name, ...addresses] = process.argv.slice(2);
 /** Loads both of Belfry's packages, Socket.IO and the Redis client. */
 export const require = createRequire(`${process.env.FLEET_LIBRARIES}/socketio/`);
-export const isReleased = process.env.FLEET_RELEASED === 'true';
 
 // Longer than the turn after which the Node.js library yields to the event loop.
 const SLOW_MS = 60;

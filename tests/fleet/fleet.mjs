@@ -32,8 +32,8 @@ export class Fleet extends Stage {
     this.#libraries = libraries;
     // A group on a live topic is interrupted when its replication factor changes.
     const calls = layout === 'edge' ? '' : 'calls';
-    const { call, keyed, ...others } = RECEIVERS;
-    this.#ledger = new Ledger({ ...others, ...(calls !== '' && { call }), ...(libraries === undefined && { keyed }) });
+    const { call, ...others } = RECEIVERS;
+    this.#ledger = new Ledger({ ...others, ...(calls !== '' && { call }) });
     const storage = await this.cluster(SETTINGS);
     this.nodes = { a: storage[0], b: storage[1], c: storage[2] };
     const edge = layout === 'spread' ? undefined : await this.startNode('edge');
@@ -97,7 +97,7 @@ export class Fleet extends Stage {
 
   async #launch([program, ...words], name, ...addresses) {
     const libraries = this.#libraries ?? join(root, 'client-lib');
-    const env = { ...process.env, PYTHONPATH: join(libraries, 'python/src'), FLEET_LIBRARIES: libraries, FLEET_RELEASED: this.#libraries !== undefined };
+    const env = { ...process.env, PYTHONPATH: join(libraries, 'python/src'), FLEET_LIBRARIES: libraries };
     const child = spawn(program, [...words, name, ...addresses], { env, stdio: ['pipe', 'pipe', 'inherit'] });
     await once(child, 'spawn');
     const exited = once(child, 'close');

@@ -3,7 +3,7 @@
 // SERVICE. Unless CALLS is empty, it also sends requests to a consumer group on that live topic, and serves in that group.
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import { addresses, compute, failed, holdLease, isReleased, name, next, report, require, serve, times } from './app.mjs';
+import { addresses, compute, failed, holdLease, name, next, report, require, serve, times } from './app.mjs';
 
 const [node, service, calls] = addresses;
 const client = await require('belfry').connect(node, { name, positions: 'state.positions', onNotice: failed });
@@ -52,7 +52,7 @@ await serve({
     ...times(count / 10, () => client.publish('log.events', next('stored'), { ack: 'stored' })),
     ...times(count / 10, () => client.publish('log.jobs', next('job'), { ack: 'stored', key: name })),
     useValues(),
-    ...times(isReleased ? 0 : 1, publishTwice),
+    publishTwice(),
     request('request', `echo.${service}`),
     ...times(3, () => request('call', calls)),
   ],

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The libraries of release 0.5, in a cluster of this version.
+// The libraries of release 0.6, in a cluster of this version.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,8 @@ import { root } from '../integration/node/support.mjs';
 import { Fleet } from './fleet.mjs';
 import { assertUnnoticed, drain, rollingRestart } from './operations.mjs';
 
-const RELEASE = '5a70f08d';
+// `./dev test --tier upgrades` sets it to the commit.
+const RELEASE = process.env.BELFRY_RELEASE;
 const run = (cwd, program, ...words) => execFileSync(program, words, { cwd, maxBuffer: 1 << 28, stdio: ['ignore', 'pipe', 'inherit'] });
 
 /** Returns the release's folder `client-lib`, built with the npm packages of this tree. */
@@ -30,17 +31,12 @@ function buildLibraries(folder) {
   return libraries;
 }
 
-test('the libraries of 0.5 keep their live subscriptions and requests through a rolling restart and a drain', async t => {
+test('the libraries of 0.6 keep their live subscriptions and requests through a rolling restart and a drain', async t => {
   const folder = mkdtempSync(join(tmpdir(), 'belfry-released-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const libraries = buildLibraries(folder);
   const fleet = new Fleet();
   t.after(() => fleet.end());
   await fleet.begin('moving', libraries);
-  for (const operation of [rollingRestart, drain]) {
-    const { problems, streams } = await fleet.during(() => operation(fleet));
-    // The Node.js library of 0.5 keeps no order across subscriptions.
-    problems.reorderings = problems.reorderings.filter(problem => !problem.startsWith('node: live'));
-    assertUnnoticed(t, { problems, streams });
-  }
+  for (const operation of [rollingRestart, drain]) assertUnnoticed(t, await fleet.during(() => operation(fleet)));
 });

@@ -2,7 +2,7 @@
 // socketio_app.mjs NAME NODE HOST PORT: a Socket.IO server with connection state recovery, Presence and a lease.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { addresses, compute, failed, holdLease, isReleased, name, next, require, serve, times } from './app.mjs';
+import { addresses, compute, failed, holdLease, name, next, require, serve, times } from './app.mjs';
 
 const { createAdapter, Presence } = require('belfry-socketio');
 const { Server } = require('socket.io');
@@ -12,16 +12,14 @@ const [node, host, port] = addresses;
 const client = await require('belfry').connect(node, { name, onNotice: failed });
 await client.ensureTopics('socketio.log.>', { replay: 'disk', retainAge: '10m' });
 await client.ensureTopics('socketio.members.>', { replay: 'disk', retainAge: '10m', keys: 100_000 });
-// A busy server of 0.5 loses packets if it has members or leases, also while no node stops.
-const holdsKeys = !isReleased;
-if (holdsKeys) await holdLease(client);
+await holdLease(client);
 
 const web = createServer().listen(Number(port), host);
 await once(web, 'listening');
 const io = new Server(web, { adapter: createAdapter(client), connectionStateRecovery: {} });
-const presence = holdsKeys && new Presence(io, client, { onEvent: ({ type, member }) => type === 'left' && failed(`${member} has left`) });
+const presence = new Presence(io, client, { onEvent: ({ type, member }) => type === 'left' && failed(`${member} has left`) });
 io.on('connection', async socket => {
-  await Promise.all(ROOMS.map(room => (holdsKeys ? presence.join(socket, room, socket.handshake.auth.name) : socket.join(room))));
+  await Promise.all(ROOMS.map(room => presence.join(socket, room, socket.handshake.auth.name)));
   socket.onAnyOutgoing((event, payload) => event === 'said' && compute(payload));
   socket.emit('inside');
 });
@@ -29,7 +27,7 @@ await io.of('/').adapter.init();
 
 async function countUsers() {
   const counts = [(await io.timeout(30_000).fetchSockets()).length];
-  if (holdsKeys) counts.push(await presence.count(ROOMS[0]));
+  counts.push(await presence.count(ROOMS[0]));
   if (counts.some(count => count !== 2)) failed(`sockets and members: ${counts}`);
 }
 

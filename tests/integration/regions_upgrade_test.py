@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster in two regions gets this version, node by node, under traffic.
 
-It needs the belfryd of each release in the folders BELFRY_RELEASED_BIN: `./dev test --long` builds them."""
+It needs the belfryd of the latest release in the folder BELFRY_RELEASED_BIN: `./dev test --tier upgrades` builds it."""
 import unittest
 
 from cluster_test import ClusterCase, Node
@@ -19,7 +19,7 @@ def labels_of(name):
     return f"node.region={REGIONS[name]}", f"node.zone=zone-{name}"
 
 
-@unittest.skipUnless(RELEASED, "BELFRY_RELEASED_BIN is not set; ./dev test --long sets it")
+@unittest.skipUnless(RELEASED, "BELFRY_RELEASED_BIN is not set; ./dev test --tier upgrades sets it")
 class RegionsUpgrade(ClusterCase):
     def setUp(self):
         super().setUp()
@@ -42,17 +42,9 @@ class RegionsUpgrade(ClusterCase):
             self.await_ready(node.server)
             eventually(f"{name} sees all replicas", lambda: has_all_replicas(self.of(node, "cluster")))
 
-    def test_from_the_last_release_without_regions(self):
-        for name in REGIONS:
-            self.start_node(name, f"{RELEASED[2]}/belfryd")
-        self.upgrade_node_by_node()
-
     def test_from_the_latest_release(self):
         for name in REGIONS:
-            self.start_node(name, f"{RELEASED[-1]}/belfryd", *labels_of(name))
-        self.upgrade_node_by_node()
-
-    def upgrade_node_by_node(self):
+            self.start_node(name, f"{RELEASED}/belfryd", *labels_of(name))
         self.await_cluster()
         for step, name in enumerate(REGIONS):
             # Only the clients of the other nodes are promised that they lose nothing.

@@ -1,10 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes of each released version, exchanged for this one, one by one while messages are stored and read,
-or all at once.
+"""Three nodes of the latest release, exchanged for this version, one by one while messages are stored and read, or all
+at once.
 
-It needs the belfryd of those versions in the folders BELFRY_RELEASED_BIN: `./dev test --long` builds them."""
-import functools
+It needs the programs of that release in the folder BELFRY_RELEASED_BIN: `./dev test --tier upgrades` builds them."""
 import json
 import os
 import re
@@ -17,12 +16,13 @@ from forgetting_case import Client, Reader
 from logins import table
 from processes import PATIENCE, eventually
 
-RELEASED = os.environ.get("BELFRY_RELEASED_BIN", "").split()
+RELEASED = os.environ.get("BELFRY_RELEASED_BIN", "")
+OLD = f"{RELEASED}/belfryd"
 NAMES = "abc"
 AHEAD = 500  # messages that a writer has written and the reader not read
 
 
-@unittest.skipUnless(RELEASED, "BELFRY_RELEASED_BIN is not set; ./dev test --long sets it")
+@unittest.skipUnless(RELEASED, "BELFRY_RELEASED_BIN is not set; ./dev test --tier upgrades sets it")
 class RollingUpgrade(ClusterCase):
     def setUp(self):
         super().setUp()
@@ -48,10 +48,9 @@ class RollingUpgrade(ClusterCase):
         node.process.kill()
         return node.process.wait()
 
-    def live_topics_go_on(self, released):
-        """Without cluster.nodes a released cluster keeps nothing. This version does when all nodes have it."""
+    def test_a_cluster_of_live_topics_goes_on_and_then_stores(self):
         self.config.write_text('[log]\nlevel = "info"\n')
-        nodes = {name: self.start_node(name, f"{released}/belfryd", nodes="") for name in NAMES}
+        nodes = {name: self.start_node(name, OLD, nodes="") for name in NAMES}
         for name in NAMES:
             self.await_cluster(nodes)
             self.end_node(nodes[name], "stopped")
@@ -66,10 +65,10 @@ class RollingUpgrade(ClusterCase):
             "topic", "set", "log.>", "--replay", "disk", "--server", nodes["b"].server).returncode == 0)
         self.ok("pub", "log.1", "kept", "--ack", "replicated", "--server", nodes["c"].server)
 
-    def settings_change_at_each_step(self, released, ending):
+    def settings_change_at_each_step(self, ending):
         """Node d stores no topics. Each change is made through another node, and all of them stay."""
         self.ports["d"] = {key: self.stage.hold_port() for key in ("grpc", "peer", "http")}
-        nodes = {name: self.start_node(name, f"{released}/belfryd") for name in self.ports}
+        nodes = {name: self.start_node(name, OLD) for name in self.ports}
         for name in "dabc":
             self.end_node(nodes[name], ending)
             nodes[name] = self.start_node(name, "belfryd")
@@ -87,10 +86,10 @@ class RollingUpgrade(ClusterCase):
                 shown = self.json_of("topic", "show", f"{topic}.1", "--server", node.server)
                 self.assertEqual((shown["retain_messages"], shown["head"]), (7, 4), f"{topic}.1 at {name}")
 
-    def a_lost_topic_in_memory_gives_a_gap(self, released, old):
+    def a_lost_topic_in_memory_gives_a_gap(self, old):
         """The readers use node a, and have no offset. `old`: the node that is not upgraded yet."""
         self.config.write_text(table("topics", match="room.>", replay="memory", replicas=3))
-        nodes = {name: self.start_node(name, f"{released}/belfryd" if name == old else "belfryd") for name in NAMES}
+        nodes = {name: self.start_node(name, OLD if name == old else "belfryd") for name in NAMES}
         self.environment["BELFRY_SERVER"] = nodes["a"].server
         self.await_cluster(nodes)
         self.ok("wait", "--replicas", "--timeout", "60s")
@@ -112,37 +111,49 @@ class RollingUpgrade(ClusterCase):
         eventually("the others lead all shards", lambda: sum(map(leaders().get, "ab")) == 16)
         self.assertEqual([len(reader.connect(client).gaps) for reader in readers], [1] * len(readers))
 
-    def an_older_node_never_stores_a_key_twice(self, released):
-        """Node c is not upgraded yet. It leads some topics, and follows the others."""
-        nodes = {name: self.start_node(name, f"{released}/belfryd" if name == "c" else "belfryd") for name in NAMES}
-        self.environment["BELFRY_SERVER"] = nodes["a"].server
+    def test_a_key_is_stored_once_by_both_versions(self):
+        nodes = {name: self.start_node(name, OLD if name == "c" else "belfryd") for name in NAMES}
         self.await_cluster(nodes)
-        self.ok("wait", "--replicas", "--timeout", "60s")
-        topics = [f"log.{number}" for number in range(20)]
+        self.of(nodes["a"], "wait", "--replicas", "--timeout", "60s")
 
-        def publish(topic, node="a"):
-            done = self.belfry("pub", topic, "x", "--idempotency-key", "k", "--json", "--timeout", "30s",
-                               "--server", nodes[node].server)
-            return json.loads(done.stdout)
-        self.assertEqual(publish("log.0", "c")["code"], "UNSUPPORTED")
-        eventually("old and new nodes lead", lambda: {publish(topic)["code"] for topic in topics}
-                   == {None, "UNSUPPORTED"})
-        stored = [topic for topic in topics if self.json_of("topic", "show", topic)["head"]]
+        def duplicates(node):
+            return {self.of(nodes[node], "pub", f"log.{number}", "x", "--idempotency-key", "k", "--timeout", "60s")[0]
+                    ["duplicate"] for number in range(20)}
+        self.assertEqual([duplicates("c"), duplicates("a")], [{False}, {True}])
         self.end_node(nodes["c"], "stopped")
         nodes["c"] = self.start_node("c", "belfryd")
-        self.ok("wait", "--replicas", "--timeout", "60s")
-        self.end_node(nodes["b"], "killed")
-        for topic in topics:
-            result = eventually("it is stored", lambda topic=topic: (each := publish(topic))["code"] is None and each)
-            self.assertEqual(result["offset"], 0)
-            self.assertTrue(result["duplicate"] or topic not in stored)
+        self.of(nodes["c"], "wait", "--replicas", "--timeout", "60s")
+        self.assertEqual(duplicates("c"), {True})
+
+    def test_the_command_of_each_version_operates_a_mixed_cluster(self):
+        nodes = {name: self.start_node(name, "belfryd" if name == "a" else OLD) for name in NAMES}
+        self.await_cluster(nodes)
+        for number, (command, name) in enumerate([(f"{RELEASED}/belfry", "a"), ("belfry", "b")]):
+            def run(*words, command=command, name=name):
+                done = self.stage.run(command, *words, "--timeout", "60s", "--server", nodes[name].server,
+                                      stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                out, said = done.communicate(timeout=2 * PATIENCE)
+                self.assertEqual(done.returncode, 0, f"{command} {words}: {said}")
+                self.assertNotRegex(said, "older|too old|missing")
+                return out
+            run("wait", "--replicas")
+            run("cluster", "replicas", "3")
+            run("topic", "set", "--glob", f"chat{number}:*", "--replay", "disk", "--keys", "10")
+            run("put", f"chat{number}:1", "owner", "ann")
+            self.assertEqual(run("get", f"chat{number}:1", "owner").strip(), "ann")
+            for group in range(4):
+                run("group", "set", f"g{group}", "--filter", "log.>")
+                run("group", "pending", f"g{group}")
+                run("group", "dead", f"g{group}")
+            run("subscriptions")
+            run("backup", f"backup{number}")
 
     def has_copies(self):
         return (self.stage.folder / "a" / "replicas").exists()
 
-    def all_are_stopped_first(self, released, first):
+    def all_are_stopped_first(self, first):
         """Node a has none of the logs. `first`: the nodes that start before the others, and together."""
-        nodes = {name: self.start_node(name, f"{released}/belfryd") for name in NAMES}
+        nodes = {name: self.start_node(name, OLD) for name in NAMES}
         self.await_cluster(nodes)
         for node in nodes.values():
             self.await_ready(node.server)
@@ -166,11 +177,10 @@ class RollingUpgrade(ClusterCase):
             self.assertEqual([each["payload"] for each in events if each["type"] == "message"], ["old", *NAMES])
         self.assertEqual(self.has_copies(), had_copies, "the upgrade has changed the number of copies")
 
-    def nothing_is_lost_or_doubled(self, released, ending):
-        nodes = {name: self.start_node(name, f"{released}/belfryd") for name in NAMES}
+    def nothing_is_lost_or_doubled(self, ending):
+        nodes = {name: self.start_node(name, OLD) for name in NAMES}
         self.await_cluster(nodes)
         self.environment["BELFRY_SERVER"] = ",".join(node.server for node in nodes.values())
-        # A reader that began before a store existed can get a gap: docs/operate/upgrading.md.
         eventually("all shards have leaders", lambda: all(node.readiness()[1] == "ready\n" for node in nodes.values()))
         pipes = {"env": self.environment, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
         writers = {topic: self.stage.run("belfry", "pub", topic, "--lines", "--ack", "stored", "--timeout", "60s",
@@ -233,26 +243,30 @@ class RollingUpgrade(ClusterCase):
         self.ok("pub", "log.4", "new", "--ack", "stored", "--timeout", "60s")
         self.assertEqual(self.has_copies(), had_copies, "the upgrade has changed the number of copies")
 
+    def test_nothing_is_lost_or_doubled_by_stops(self):
+        self.nothing_is_lost_or_doubled("stopped")
 
-for number, folder in enumerate(RELEASED, 1):
-    setattr(RollingUpgrade, f"test_live_{number}", functools.partialmethod(RollingUpgrade.live_topics_go_on, folder))
-    for early in "a", NAMES:
-        setattr(RollingUpgrade, f"test_all_stopped_{early}_first_{number}",
-                functools.partialmethod(RollingUpgrade.all_are_stopped_first, folder, early))
-    # In-memory topics fail over since the third release.
-    for older in "bc" if number > 2 else "":
-        setattr(RollingUpgrade, f"test_memory_with_older_{older}_{number}",
-                functools.partialmethod(RollingUpgrade.a_lost_topic_in_memory_gives_a_gap, folder, older))
-    if number in (4, 5):
-        setattr(RollingUpgrade, f"test_idempotency_{number}",
-                functools.partialmethod(RollingUpgrade.an_older_node_never_stores_a_key_twice, folder))
-    for how in "stopped", "killed":
-        setattr(RollingUpgrade, f"test_{how}_{number}",
-                functools.partialmethod(RollingUpgrade.nothing_is_lost_or_doubled, folder, how))
-        # The first release shares no settings.
-        if number > 1:
-            setattr(RollingUpgrade, f"test_settings_{how}_{number}",
-                    functools.partialmethod(RollingUpgrade.settings_change_at_each_step, folder, how))
+    def test_nothing_is_lost_or_doubled_by_kills(self):
+        self.nothing_is_lost_or_doubled("killed")
+
+    def test_settings_change_between_stops(self):
+        self.settings_change_at_each_step("stopped")
+
+    def test_settings_change_between_kills(self):
+        self.settings_change_at_each_step("killed")
+
+    def test_one_node_starts_first_after_all_were_stopped(self):
+        self.all_are_stopped_first("a")
+
+    def test_all_start_together_after_all_were_stopped(self):
+        self.all_are_stopped_first(NAMES)
+
+    def test_a_lost_topic_in_memory_gives_a_gap_beside_an_old_node(self):
+        self.a_lost_topic_in_memory_gives_a_gap("b")
+
+    def test_a_topic_in_memory_that_an_old_node_loses_gives_a_gap(self):
+        self.a_lost_topic_in_memory_gives_a_gap("c")
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -70,7 +70,7 @@ endfunction()
 belfry_python_tests(
   addresses admin_permission admin_service belfry_admin_command belfry_backup belfry_command belfry_replay_command
   certificates check_config cluster dead_letters ensure_topics environment error_codes examples gap_causes globs
-  groups idempotency incidents libraries_page listener_contract log_reader manual mercure mercure_presence
+  groups grpc_fields idempotency incidents libraries_page listener_contract log_reader manual mercure mercure_presence
   metrics_listener on_call open_files ordering presence_command pusher_page redis_difference redis_door redis_faults redis_relay
   redis_tools reference_docs regions shared_connection start_pages state_page store_formats strangers tls_page
   topic_delete topic_settings unix_sockets users users_page values values_in_cluster waiting web_bodies web_listener
@@ -80,6 +80,7 @@ belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_sm
 foreach(test metrics shows stopped_reader)
   belfry_script_test(${test} tests/integration/${test}_test.sh)
 endforeach()
+belfry_script_test(test_failures /usr/bin/python3 tools/test_failures_test.py)
 belfry_script_test(npm_manifest /usr/bin/python3 tests/package/npm_manifest_test.py)
 belfry_script_test(deploy_postinst /usr/bin/python3 tests/deploy/postinst_test.py ByStatus)
 belfry_script_test(tour tools/run_tour.py --once)
@@ -126,7 +127,7 @@ belfry_python_client_tests(TIER extended faults growth package)
 
 # With further programs or privileges.
 belfry_python_tests(TIER extended
-  bad_days belfry_finding belfry_top clocks other_languages proxies released_names socketio_tour)
+  bad_days belfry_finding belfry_top clocks other_languages proxies socketio_tour)
 belfry_script_test(data_dir_mounted TIER extended /usr/bin/python3 tests/integration/data_dir_test.py Mounted)
 belfry_script_test(systemd_unit TIER extended tests/integration/systemd_unit_test.sh)
 belfry_node_tests(tests/integration/node js_ TIER extended
@@ -213,21 +214,14 @@ belfry_python_client_tests(TIER applications frameworks hosts redis_parity)
 belfry_python_tests(TIER regions demo_regions regions_faults)
 set_tests_properties(regions_faults PROPERTIES TIMEOUT 1800)
 belfry_script_test(deploy_fly_cluster TIER regions /usr/bin/python3 tests/deploy/fly_test.py Cluster)
-belfry_python_tests(TIER upgrades regions_upgrade)
+belfry_python_tests(TIER upgrades regions_upgrade rolling_upgrade)
 belfry_node_tests(tests/fleet js_fleet_ TIER upgrades released)
-belfry_script_timeout(1800 js_fleet_released)
-# One test for each of RELEASES in tools/run_tests.py.
-foreach(release RANGE 1 5)
-  belfry_script_test(rolling_upgrade_from_0.${release} TIER upgrades
-    /usr/bin/python3 tests/integration/rolling_upgrade_test.py -k "*_${release}")
-endforeach()
+belfry_script_timeout(1800 js_fleet_released rolling_upgrade)
 belfry_script_test(from_source TIER source /usr/bin/python3 tests/package/from_source_test.py)
 if(BELFRY_INSTALL)
-  belfry_script_test(released_programs TIER source
-    /usr/bin/python3 tests/package/released_programs_test.py "${CMAKE_BINARY_DIR}")
   belfry_script_test(newest_neighbours TIER newest
     /usr/bin/python3 tests/package/newest_neighbours_test.py "${CMAKE_BINARY_DIR}")
-  belfry_script_timeout(1800 released_programs newest_neighbours)
+  belfry_script_timeout(1800 newest_neighbours)
 endif()
 belfry_script_test(npm_from_git TIER source /usr/bin/python3 tests/package/npm_from_git_test.py)
 set_tests_properties(from_source PROPERTIES TIMEOUT 1200)
