@@ -91,7 +91,7 @@ async function blockedKey(_, client, other) {
   const work = handler => client.work('billing', 'disk.orders', message => {
     if (message.key === 'blocked') throw new Error('expected: this key stays blocked');
     handler();
-  }, { orderByKey: true, tries: 0, backoff: '1h' });
+  }, { orderByKey: true, maxAttempts: 0, backoff: '1h' });
   const order = await delivery(client, 'disk.orders', work, { ...STORED, key: 'free' });
   return {
     add: () => Promise.all(['blocked', 'free'].map(key => other.publish('disk.orders', PAYLOAD, { ...STORED, key }))),

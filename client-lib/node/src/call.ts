@@ -8,8 +8,7 @@ import tls from 'node:tls';
 import { explainConnectFailure } from './connect-failure.js';
 import { unixPath } from './endpoints.js';
 import { BelfryError, errorOfStatus } from './errors.js';
-import { compress, inflate, refusalOfGzip } from './gzip.js';
-import { Status } from './wire.js';
+import { compress, inflate } from './gzip.js';
 
 /** A message to be sent; the five bytes in front of `start` are free. */
 export interface Frame {
@@ -121,7 +120,6 @@ export class Call {
   readonly #gzip: boolean;
   #status: number | undefined;
   #message = '';
-  #gzipRefusal: BelfryError | undefined;
   #over = false;
   #reached = false;
   /** Resolves when its connection is gone. */
@@ -158,7 +156,6 @@ export class Call {
       if (headers['grpc-status'] !== undefined) {
         this.#status = Number(headers['grpc-status']);
         this.#message = decode(String(headers['grpc-message'] ?? ''));
-        if (this.#gzip && this.#status === Status.unimplemented) this.#gzipRefusal = refusalOfGzip(target.address, headers['grpc-accept-encoding']);
       } else if (headers[':status'] !== undefined && Number(headers[':status']) !== 200) {
         this.#status = STATUS_OF_HTTP[Number(headers[':status'])] ?? UNKNOWN;
         this.#message = `HTTP status ${String(headers[':status'])} from ${target.address}`;
@@ -218,7 +215,7 @@ export class Call {
       error = new BelfryError('CONNECTION_LOST', `${this.#address} closed the connection`, { retryable: true });
     }
     if (this.#status !== undefined && this.#status !== 0) {
-      error = this.#gzipRefusal ?? this.#events.errorOf?.(this.#status, this.#message) ?? errorOfStatus(this.#status, this.#message);
+      error = this.#events.errorOf?.(this.#status, this.#message) ?? errorOfStatus(this.#status, this.#message);
     }
     this.#events.onEnd(error);
   }

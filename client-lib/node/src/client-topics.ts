@@ -82,11 +82,9 @@ export class OwnTopic {
     return this.#subscription?.route?.refusal;
   }
 
-  /** Throws if the broker has no such topics. */
   open(): void {
     if (this.#state !== 'unused') return;
     const { user } = this.#link.connection;
-    if (user === undefined) throw new BelfryError('UNSUPPORTED', 'the broker is too old for requests, members and leases');
     this.#state = 'opening';
     this.name = `${this.#prefix}${(this.#id ??= randomBytes(12).toString('hex'))}.${user}`;
     const options = { ...SILENT, onGap: this.#events.onGap ?? SILENT.onGap };

@@ -71,7 +71,7 @@ async function release(shared: Shared): Promise<void> {
 
 function welcomed(connection: Connection, { servers, timeout, signal }: CheckedOptions): Promise<void> {
   const isFinal = ({ code, retryable }: BelfryError): boolean =>
-    FINAL.has(code) || ((FINAL_THERE.has(code) || connection.isGzipRefused) && !retryable && connection.failures >= servers.length);
+    FINAL.has(code) || (FINAL_THERE.has(code) && !retryable && connection.failures >= servers.length);
   return new Promise((resolve, reject) => {
     const stopObserving = connection.observers.add({ onState: check });
     const end = (): void => {

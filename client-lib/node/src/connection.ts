@@ -85,8 +85,8 @@ export class Connection {
   #raise = 60_000_000n;
   /** Why there is no connection. */
   problem: BelfryError | undefined;
-  /** As the last Welcome has said; undefined: the broker is too old to say it. */
-  user: string | undefined;
+  /** As the last Welcome has said. */
+  user = '';
 
   #call: Call | undefined;
   #endpoint = '';
@@ -135,10 +135,6 @@ export class Connection {
   /** Attempts since the last one that was welcomed. */
   get failures(): number {
     return this.#failures;
-  }
-  /** The last node that was tried does not accept the option `compression`. */
-  get isGzipRefused(): boolean {
-    return this.#options.compression === 'gzip' && this.problem?.code === 'UNSUPPORTED';
   }
   /** Where a plain call finds a node: first the one that it is connected to. */
   get addresses(): string[] {
@@ -254,7 +250,7 @@ export class Connection {
     const why = this.#endReason ?? error ?? new BelfryError('CONNECTION_LOST', 'the broker ended the session', { retryable: true });
     this.problem = why;
     if (why.code === 'SLOW_SUBSCRIBER') this.routes.endSlow(why);
-    if (why.code === 'TAKEN_OVER' || (this.isGzipRefused && this.#connects > 0)) this.notices.report(why);
+    if (why.code === 'TAKEN_OVER' || (why.code === 'VERSION_MISMATCH' && this.#connects > 0)) this.notices.report(why);
     if (wasLive && !this.#moving) this.#endpoints.preferSame(this.#endpoint, this.#nodeAddress);
     let wait = this.#attempts.next();
     if (wasLive) {
@@ -266,7 +262,7 @@ export class Connection {
       if (this.#moving) wait = Math.min(wait, MOVE_WAIT_MAX);
     }
     // The broker does not change its mind by being asked.
-    if (why.code === 'UNAUTHENTICATED' || why.code === 'PERMISSION_DENIED') wait = BACKOFF[1] * (0.5 + Math.random() / 2);
+    if (['UNAUTHENTICATED', 'PERMISSION_DENIED', 'VERSION_MISMATCH'].includes(why.code)) wait = BACKOFF[1] * (0.5 + Math.random() / 2);
     if (why.code === 'STALE_INCARNATION' && this.#connects === 0) {
       // This process has just started, so the other one is gone, and the clock was set back since.
       this.#incarnation += this.#raise;
@@ -361,6 +357,11 @@ export class Connection {
 
   #onWelcome(welcome: Fields): void {
     if (this.#phase !== 'opening') throw new Error('a second welcome');
+    // The first release with this flag is 0.6.
+    if (welcome.number(Welcome.idempotencyKeys) === 0) {
+      const fix = 'upgrade its cluster through 0.6, or with all nodes stopped';
+      return this.#endNow(new BelfryError('VERSION_MISMATCH', 'the broker is older than 0.6', { fix }));
+    }
     this.#timers.clear('answer');
     this.#timers.clear('welcome');
     this.#phase = 'live';
@@ -371,7 +372,6 @@ export class Connection {
     this.#unacknowledged = 0;
     const limits = welcome.message(Welcome.limits);
     this.publishes.payloadMax = limits.number(wire.Limits.payloadBytes) || 64 << 20;
-    this.publishes.takesIdempotencyKeys = welcome.number(Welcome.idempotencyKeys) !== 0;
     this.#frameMax = limits.number(wire.Limits.frameBytes) || 1 << 20;
     const resumed = welcome.number(Welcome.resumed) !== 0 && this.#resumeToken.length > 0;
     ++this.#connects;
@@ -383,7 +383,7 @@ export class Connection {
     }
     this.routes.onSession(resumed);
     this.#resumeToken = Buffer.from(welcome.bytes(Welcome.resumeToken));
-    this.user = welcome.has(Welcome.user) ? welcome.text(Welcome.user) : undefined;
+    this.user = welcome.text(Welcome.user);
     this.#nodeAddress = welcome.text(Welcome.endpoint);
     this.#endpoints.learn(welcome.texts(Welcome.endpoints), welcome.texts(Welcome.fallbacks));
     this.#login.endsIn(welcome.number(Welcome.loginEndsMs));

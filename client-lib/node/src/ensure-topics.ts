@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { checkNames, checkSignal, checkWhole, describe, isGiven } from './arguments.js';
 import { Backoff } from './backoff.js';
 import { Call } from './call.js';
-import { BelfryError, InvalidOption, tooOldFor } from './errors.js';
+import { BelfryError, InvalidOption } from './errors.js';
 import { CheckedFilter, type Topic } from './filter.js';
 import type { FetchContext } from './history.js';
 import { targetOf } from './options.js';
@@ -109,9 +109,8 @@ async function ask({ connect, closed, shared }: FetchContext, address: string, r
 function errorOf(status: number, message: string): BelfryError | undefined {
   const { Status } = wire;
   if (status === Status.invalidArgument) return new InvalidOption(message);
-  if (status === Status.failedPrecondition) return new BelfryError('UNSUPPORTED', message, { told: true, cure: "correct the broker's configuration" });
-  if (status === Status.unimplemented) return tooOldFor('ensureTopics()');
+  if (status === Status.failedPrecondition) return new BelfryError('UNSUPPORTED', message, { told: true, fix: "correct the broker's configuration" });
   if (status !== Status.aborted) return undefined;
-  const cure = 'ensureTopics() never deletes data; make this change with belfry topic set';
-  return new BelfryError('CONDITION_FAILED', message.split(';')[0], { cure });
+  const fix = 'ensureTopics() never deletes data; make this change with belfry topic set';
+  return new BelfryError('CONDITION_FAILED', message.split(';')[0], { fix });
 }

@@ -5,8 +5,8 @@
 import { Fields } from './protobuf.js';
 import * as wire from './wire.js';
 
-// code: [name, what to do]. What a broker says comes with its text; the cure stands here.
-const CODES: Record<number, [name: string, cure: string]> = {
+// code: [name, what to do]. What a broker says comes with its text; the fix stands here.
+const CODES: Record<number, [name: string, fix: string]> = {
   1: ['BAD_TOPIC', 'use a non-empty name that does not start with "$" and has no control characters'],
   2: ['BAD_FILTER', 'correct the filter: "*" must be a whole segment, and ">" the last one'],
   3: ['PAYLOAD_TOO_LARGE', 'send a smaller payload, or raise limits.payload_bytes on the broker'],
@@ -68,7 +68,7 @@ const CODES: Record<number, [name: string, cure: string]> = {
 };
 const NUMBERS = new Map(Object.entries(CODES).map(([number, [name]]) => [name, Number(number)]));
 
-function cureOf(code: string): string {
+function fixOf(code: string): string {
   return CODES[NUMBERS.get(code) ?? 0]?.[1] ?? '';
 }
 
@@ -78,7 +78,7 @@ export interface ErrorDetails {
   /** The text comes from the broker, which has said what to do. */
   told?: boolean;
   /** In place of the code's usual one. */
-  cure?: string;
+  fix?: string;
 }
 
 /**
@@ -101,20 +101,16 @@ export function shareInstanceof(type: { readonly prototype: object }, name: stri
 export class BelfryError extends Error {
   override name = 'BelfryError';
   readonly code: string;
-  /** An older spelling of `fix`. */
-  readonly cure: string;
+  /** What to do about it. */
+  readonly fix: string;
   /** The same may work later. */
   readonly retryable: boolean;
 
-  constructor(code: string, why: string, { retryable = false, cause, told = false, cure = cureOf(code) }: ErrorDetails = {}) {
-    super(told || cure === '' || why.includes(cure) ? why : `${why}; ${cure}`, cause === undefined ? undefined : { cause });
+  constructor(code: string, why: string, { retryable = false, cause, told = false, fix = fixOf(code) }: ErrorDetails = {}) {
+    super(told || fix === '' || why.includes(fix) ? why : `${why}; ${fix}`, cause === undefined ? undefined : { cause });
     this.code = code;
-    this.cure = cure;
+    this.fix = fix;
     this.retryable = retryable;
-  }
-
-  get fix(): string {
-    return this.cure;
   }
 }
 
@@ -164,19 +160,14 @@ export function errorFrom(error: Fields): BelfryError {
 }
 
 function told(code: string, text: string, retryable: boolean): BelfryError {
-  // The broker's advice is for all kinds of clients; older ones name options of the command line.
-  if (code === 'NO_REPLAY') return new BelfryError(code, text.split(';')[0].replace('--ack', 'ack'), { retryable });
+  // The broker's advice is for all kinds of clients.
+  if (code === 'NO_REPLAY') return new BelfryError(code, text.split(';')[0], { retryable });
   return new BelfryError(code, text || code, { retryable, told: text !== '' });
 }
 
 /** For a call that needs a key-value store. The broker says NO_REPLAY first, but replay alone would not be enough. */
 export function withKeysAdvice(error: BelfryError, topic: string): BelfryError {
-  return error.code === 'NO_REPLAY' ? new BelfryError(error.code, `${topic} has no key-value store`, { cure: cureOf('NO_KEYS') }) : error;
-}
-
-/** Older brokers refuse a start that they do not know. */
-export function tooOldFor(feature: string): BelfryError {
-  return new BelfryError('UNSUPPORTED', `the broker is too old for ${feature}`);
+  return error.code === 'NO_REPLAY' ? new BelfryError(error.code, `${topic} has no key-value store`, { fix: fixOf('NO_KEYS') }) : error;
 }
 
 /** The broker lacks memory or disk space. A call that waits for that to pass says so instead of TIMEOUT. */

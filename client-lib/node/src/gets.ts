@@ -70,9 +70,8 @@ export class Gets {
   count(topic: string): Promise<number> {
     return this.#patiently(async () => {
       let count = 0;
-      const values = this.#values(topic, undefined, counted => (count = counted));
-      // An older broker sends the values instead.
-      while (!(await values.next()).done) ++count;
+      // The one batch has no messages.
+      await this.#values(topic, undefined, counted => (count = counted)).next();
       return count;
     });
   }

@@ -26,9 +26,3 @@ export function inflate(packed: Buffer): Buffer | BelfryError {
     return new BelfryError('PROTOCOL_ERROR', `the broker sent a message that ${what}`, { cause });
   }
 }
-
-/** `accepted`: the header grpc-accept-encoding of a call that has ended with UNIMPLEMENTED. undefined: gzip was not the reason. */
-export function refusalOfGzip(address: string, accepted: string | string[] | undefined): BelfryError | undefined {
-  if (accepted === undefined || String(accepted).split(',').some(name => name.trim() === 'gzip')) return undefined;
-  return new BelfryError('UNSUPPORTED', `${address} does not accept gzip`, { cure: 'upgrade the broker to 0.4 or later, or omit `compression`' });
-}

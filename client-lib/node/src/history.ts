@@ -5,7 +5,7 @@ import { checkNames, checkSignal, checkWhole, isGiven } from './arguments.js';
 import { Call, type CallTarget, type SharedConnections } from './call.js';
 import type { Connection } from './connection.js';
 import { readMessages, TopicCache } from './deliveries.js';
-import { BelfryError, InvalidOption, toError, tooOldFor, watchResult, withKeysAdvice } from './errors.js';
+import { BelfryError, InvalidOption, toError, watchResult, withKeysAdvice } from './errors.js';
 import { checkOneTopic, type Topic } from './filter.js';
 import { gapFrom, type Gap } from './gap.js';
 import type { Message } from './message.js';
@@ -49,7 +49,7 @@ export interface FetchContext {
 }
 /** What only the library asks for. */
 export interface FetchExtras {
-  /** Asks for the number of values instead of messages. Older brokers send the messages anyway. */
+  /** Asks for the number of values instead of messages. */
   onCount?: (values: number) => void;
   /** With the start `lastMatching`. */
   before?: Position;
@@ -79,6 +79,8 @@ async function* fetchBatches(context: FetchContext, named: Topic, options: Fetch
   if (typeof start === 'object' && 'positions' in start) throw new InvalidOption('start: a fetch reads one topic; use { offset } or { after }');
   const checked = checkStart(start, topic, true);
   if (checked.kind === 'state' && to > 0) throw new InvalidOption("to: start: 'state' always reads the current entries; omit `to`");
+  // Without keys the broker would send all messages.
+  if (keys?.size === 0) return;
   // Behind a message, of this program or of this fetch: its log may have been replaced since.
   let next = checked.kind === 'resume' ? checked.positions.topics[topic] : undefined;
   let left = limit;
@@ -127,8 +129,7 @@ async function* fetchBatches(context: FetchContext, named: Topic, options: Fetch
         if (batch.values !== undefined) onCount?.(batch.values);
         const last = batch.messages.at(-1)?.position;
         if (last !== undefined) next = { epoch: last.epoch, offset: last.offset + 1 };
-        // Older brokers ignore the keys.
-        const messages = keys === undefined ? batch.messages : batch.messages.filter(({ key }) => keys.has(key));
+        const { messages } = batch;
         yield limit > 0 ? messages.slice(0, left) : messages;
         if (limit > 0 && (left -= messages.length) <= 0) return;
         if (to > 0 && next !== undefined && next.offset >= to) return;
@@ -140,7 +141,6 @@ async function* fetchBatches(context: FetchContext, named: Topic, options: Fetch
         yield* replaced();
         return;
       }
-      if (error instanceof BelfryError && error.code === 'BAD_START' && checked.kind === 'lastMatching') throw tooOldFor('history() and `lastMatching`');
       if (error instanceof BelfryError && error.code === 'NO_REPLAY' && checked.kind === 'state') throw withKeysAdvice(error, topic);
       // Another node may go on; of what this one says, no other would say otherwise.
       if (!(error instanceof BelfryError) || !NODE_FAILED.includes(error.code)) throw error;

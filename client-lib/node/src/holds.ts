@@ -63,17 +63,15 @@ export class Lease implements AsyncDisposable {
   readonly key: string;
   /** Greater than that of each earlier lease of the topic. Write it with all that the lease protects, and let storage refuse lower ones. */
   readonly fencingToken: number;
-  /** An older spelling of `fencingToken`. */
-  readonly number: number;
   /** Aborts when the lease ends. The code of its reason is LEASE_LOST, or CLIENT_CLOSED after `release()` and `client.close()`. */
   readonly signal: AbortSignal;
   readonly #claim: Claim;
 
   /** @internal */
-  constructor(claim: Claim, number: number, signal: AbortSignal) {
+  constructor(claim: Claim, fencingToken: number, signal: AbortSignal) {
     this.topic = claim.topic;
     this.key = claim.key;
-    this.fencingToken = this.number = number;
+    this.fencingToken = fencingToken;
     this.signal = signal;
     this.#claim = claim;
   }

@@ -37,8 +37,6 @@ export class Message<T = Untyped> {
   declare readonly kind: 'message';
   /** In a consumer group, the number of this delivery attempt. Otherwise 1. */
   declare readonly attempt: number;
-  /** An older spelling of `attempt`. */
-  declare readonly tries: number;
   readonly topic: string;
   // Truly private: the frame has the messages of others, which no logger or serializer must find.
   #delivery: Source;
@@ -156,6 +154,5 @@ export class Message<T = Untyped> {
     return `Message ${this.topic}: ${text.length > 200 ? `${text.slice(0, 200)}…` : text}`;
   }
 }
-Object.defineProperties(Message.prototype, { kind: { value: 'message' }, tries: { value: 1 },
-  attempt: { get(this: Message) { return this.tries; } } });
+Object.defineProperties(Message.prototype, { kind: { value: 'message' }, attempt: { value: 1 } });
 shareInstanceof(Message, 'Message');

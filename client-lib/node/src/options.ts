@@ -43,7 +43,7 @@ export interface ConnectOptions {
   timeout?: number | string;
   /** Bytes of publishes without an outcome, as a number or as '64MiB', the default. */
   publishBytes?: number | string;
-  /** Compresses frames above 1 KiB, in both directions, for slow or metered links. The broker must be of version 0.4 or later. */
+  /** Compresses frames above 1 KiB, in both directions, for slow or metered links. */
   compression?: 'gzip';
   /** Problems that belong to no single call: a handler that threw, lost messages that nobody listens for. Without it they
    *  become warnings of the process. */

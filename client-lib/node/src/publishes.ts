@@ -153,8 +153,6 @@ export class Publishes {
   readonly #decoded = new WeakMap<Batch, Buffer[]>();
   /** As the broker has said. */
   payloadMax = 64 << 20;
-  /** False: the broker would ignore them. */
-  takesIdempotencyKeys = false;
 
   /** `wake`: there is something to send. `onFailure`: for programs that do not look at each promise. */
   constructor(bytesMax: number, wake: () => void, onFailure: (error: BelfryError) => void) {
@@ -308,11 +306,6 @@ export class Publishes {
       if (this.#waiting.length === 0 || this.#inFlight.length >= BATCHES_UNSETTLED) return undefined;
       const batch = this.#waiting.shift()!;
       if (batch.requests !== undefined && !this.#encodeRequests(batch, batch.requests)) continue;
-      if (batch.keyed && !this.takesIdempotencyKeys) {
-        const why = new BelfryError('UNSUPPORTED', 'the broker does not support idempotency keys');
-        this.#dropUnsent(batch, new PublishError(batch.again ? 'unknown' : false, why));
-        continue;
-      }
       const abandoned = this.#abandonedBefore(batch.first);
       if (batch.frame!.abandonedThrough !== abandoned) batch.frame = (this.#spare ??= new PublishWriter(this.#producer)).copy(batch.frame!, abandoned);
       batch.state = 'in flight';

@@ -4,7 +4,7 @@
 // break, and what was handled, from where another process may go on. A topic that the broker has dropped leaves the first at once, and
 // the second when the handler reaches that checkpoint.
 import { isDeepStrictEqual } from 'node:util';
-import { tooOldFor, withKeysAdvice, type BelfryError } from './errors.js';
+import { withKeysAdvice, type BelfryError } from './errors.js';
 import type { Attached, Complete, Gap } from './gap.js';
 import type { Checkpoint } from './item-queue.js';
 import type { Position, Positions, StorePosition } from './positions.js';
@@ -85,7 +85,6 @@ export class ReplayProgress {
   }
   /** The error to report if the broker rejects the start position. */
   explain(refusal: BelfryError, topic: string): BelfryError {
-    if (refusal.code === 'BAD_START' && this.#start.kind === 'lastMatching') return tooOldFor('`lastMatching`');
     return this.#state ? withKeysAdvice(refusal, topic) : refusal;
   }
   handled(): Positions {

@@ -69,7 +69,7 @@ export class ResumableStreamContext {
     this.#call(streamId, async (client, topic) => {
       const created = await this.#create(client, topic, makeStream, checkSkip(skipCharacters));
       if (created !== undefined) return created;
-      throw new BelfryError('CONDITION_FAILED', `the stream ${streamId} exists`, { cure: 'use a new ID for each stream' });
+      throw new BelfryError('CONDITION_FAILED', `the stream ${streamId} exists`, { fix: 'use a new ID for each stream' });
     });
 
   /** Creates the stream, or resumes it if it exists. Of several callers, only one calls `makeStream`. Null: the stream has ended. */
@@ -129,8 +129,8 @@ export class ResumableStreamContext {
       return await call(await this.#client, topic);
     } catch (error) {
       if (!(error instanceof BelfryError) || !['NO_REPLAY', 'NO_KEYS', 'TOO_MANY_KEYS'].includes(error.code)) throw error;
-      const cure = `run belfry topic set --wildcard '${this.#prefix}.>' --replay disk --keys 2 --retain-age 1h`;
-      throw new BelfryError('NO_KEYS', `${topic.topic} is not set up for resumable streams`, { cure, cause: error });
+      const fix = `run belfry topic set --wildcard '${this.#prefix}.>' --replay disk --keys 2 --retain-age 1h`;
+      throw new BelfryError('NO_KEYS', `${topic.topic} is not set up for resumable streams`, { fix, cause: error });
     }
   }
 }

@@ -9,7 +9,7 @@
 //
 //     unsent -> sent -> confirmed, or refused           refused for now -> unsent, some time later
 import { laneOf, readMessages, TopicCache, type Listener, type Target } from './deliveries.js';
-import { errorFrom, SubscribeError, tooOldFor, type BelfryError } from './errors.js';
+import { errorFrom, SubscribeError, type BelfryError } from './errors.js';
 import type { CheckedFilter } from './filter.js';
 import { FilterIndex } from './filter-index.js';
 import { gapFrom, mergeGaps, verdictOf, type Gap } from './gap.js';
@@ -61,9 +61,6 @@ export class Routes {
   readonly #draining = new Map<number, { route: Route; listener: Listener; removed: boolean }>();
   #onDrained: (() => void)[] = [];
   #session = 0;
-  // Older brokers ignore Start.caught_up. The id of a Subscribe that finds out, on this connection; 0: none was sent.
-  #probeId = 0;
-  #brokerIsOld = false;
 
   /** `wake`: there is something to send. */
   constructor(wake: () => void) {
@@ -185,7 +182,6 @@ export class Routes {
         subscribe.push([Subscribe.start, [[wire.Start.now, 1]]]);
       } else if (route.replay) {
         const start = route.members[0].replay!.nextStart();
-        if (route.members[0].replay!.awaitsCaughtUp && this.#probeId === 0) batch.push(this.#probe());
         subscribe.push([Subscribe.start, start]);
         size += start[0][0] === wire.Start.resume ? encode(start).length : 32;
       }
@@ -209,12 +205,6 @@ export class Routes {
     return batch.length === 0 ? undefined : encode([[wire.ClientFrame.subscribe, batch]]);
   }
 
-  // It is refused in any case, for lack of a filter. A broker that does not know its start says BAD_START first.
-  #probe(): Field {
-    this.#probeId = ++this.#lastId;
-    return [wire.SubscribeBatch.subscriptions, [[Subscribe.id, this.#probeId], [Subscribe.start, [[wire.Start.lastMatching, 1]]]]];
-  }
-
   /** The broker goes on where the last connection ended, or knows nothing of this client. */
   onSession(resumed: boolean): void {
     if (resumed) {
@@ -226,8 +216,6 @@ export class Routes {
       for (const id of this.#draining.keys()) this.#endDraining(id);
     }
     this.#unanswered.clear();
-    this.#probeId = 0;
-    this.#brokerIsOld &&= resumed;
     for (const route of [...this.#byId.values()]) {
       const keys = route.members[0]?.keys;
       // The answers to changes of its keys may be lost, or still to come. The subscription is made again, with another lane.
@@ -257,22 +245,17 @@ export class Routes {
         this.#onRemoved(id);
         continue;
       }
-      if (id === this.#probeId) this.#brokerIsOld = errorFrom(result.message(SubscribeResult.error)).code === 'BAD_START';
       const route = this.#byId.get(id);
       if (route === undefined) continue;
-      const { replay } = route.members[0];
-      if (verdict !== REFUSED && this.#brokerIsOld && replay?.awaitsCaughtUp) {
-        this.#refuse(route, subscribeError(tooOldFor('`onCaughtUp`')));
-        continue;
-      }
       if (verdict !== REFUSED) {
         this.#confirm(route, result);
         continue;
       }
       const error = errorFrom(result.message(SubscribeResult.error));
       const later = error.retryable && route.state !== 'confirmed';
+      const { replay, keys } = route.members[0];
       this.#unsent.delete(route);
-      route.members[0]?.keys?.restart();
+      keys?.restart();
       route.state = 'refused';
       if (later) forNow = route.refusal = error;
       else this.#refuse(route, subscribeError(replay?.explain(error, route.filter.text) ?? error));

@@ -61,7 +61,7 @@ export const MessageBatch = { gap: 3, values: 4 } as const;
 export const FetchRequest = { topic: 1, from: 2, toOffset: 3, maxMessages: 4, keys: 6, countValues: 7, before: 8 } as const;
 
 // Of gRPC.
-export const Status = { invalidArgument: 3, failedPrecondition: 9, aborted: 10, unimplemented: 12 } as const;
+export const Status = { invalidArgument: 3, failedPrecondition: 9, aborted: 10 } as const;
 
 // Of groups.proto and admin.proto.
 export const SetTopicRequest = { topic: 1, settings: 2, wildcard: 3, glob: 7 } as const;

@@ -19,8 +19,6 @@ export interface WorkOptions {
   deadline?: number | string;
   /** Delivery attempts before a message goes to the dead-letter topic: 5. 0 or Infinity means no limit. */
   maxAttempts?: number;
-  /** An older spelling of `maxAttempts`. */
-  tries?: number;
   /** The pause before the second delivery attempt, which doubles with each further one: 1 s. */
   backoff?: number | string;
   /** A topic with replay: belfry.dead.GROUP. */
@@ -50,7 +48,7 @@ export interface Membership extends Pick<WorkOptions, 'prefetch' | 'onGap' | 'on
   fields(): Field[];
 }
 
-const OPTIONS = new Set(['deadline', 'maxAttempts', 'tries', 'backoff', 'deadLetter', 'orderByKey', 'expireAfter', 'start', 'concurrency',
+const OPTIONS = new Set(['deadline', 'maxAttempts', 'backoff', 'deadLetter', 'orderByKey', 'expireAfter', 'start', 'concurrency',
   'prefetch', 'onGap', 'onEnd', 'signal']);
 const START_FIELDS = new Map<number, number>([
   [wire.Start.now, wire.GroupStart.now], [wire.Start.timeUnixUs, wire.GroupStart.timeUnixUs], [wire.Start.ageUs, wire.GroupStart.ageUs],
@@ -82,16 +80,14 @@ export function checkMembership(group: string, filter: string, options: WorkOpti
 
 function settingsOf(options: WorkOptions): Field[] {
   const { GroupSettings } = wire;
-  const { maxAttempts, tries, deadLetter, orderByKey } = options;
+  const { maxAttempts, deadLetter, orderByKey } = options;
   const fields: Field[] = [];
   for (const name of ['deadline', 'backoff', 'expireAfter'] as const) {
     const time = name === 'expireAfter' && (options[name] === 'never' || options[name] === Infinity) ? 0 : options[name];
     // The broker names the range.
     if (isGiven(time)) fields.push([GroupSettings[name], Math.min(Math.ceil(millisecondsOf(name, time)), Number.MAX_SAFE_INTEGER)]);
   }
-  if (isGiven(maxAttempts) && isGiven(tries)) throw new InvalidOption('maxAttempts: tries is an older spelling of it, so give only one');
-  const [spelling, attempts] = isGiven(tries) ? ['tries', tries] : ['maxAttempts', maxAttempts];
-  if (isGiven(attempts)) fields.push([GroupSettings.tries, attempts === Infinity ? 0 : Math.min(checkWhole(spelling, attempts), 2 ** 32 - 1)]);
+  if (isGiven(maxAttempts)) fields.push([GroupSettings.tries, maxAttempts === Infinity ? 0 : Math.min(checkWhole('maxAttempts', maxAttempts), 2 ** 32 - 1)]);
   if (isGiven(deadLetter)) {
     if (typeof deadLetter !== 'string') throw new InvalidOption(`deadLetter: must be a topic, not ${describe(deadLetter)}`);
     fields.push([GroupSettings.deadLetter, deadLetter]);

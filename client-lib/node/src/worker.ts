@@ -370,7 +370,6 @@ export class Worker implements AsyncDisposable {
     } catch (error) {
       // They go with the next heartbeat.
       this.#results.push(...results);
-      if (error instanceof PublishError && error.code === 'BAD_TOPIC') this.#refuse(new BelfryError('UNSUPPORTED', 'the broker is too old for consumer groups'));
       if (error instanceof PublishError && (error.code === 'RATE_LIMITED' || isShortage(error))) this.#notice(error);
       return false;
     }
@@ -396,5 +395,5 @@ function messageOf(delivery: Fields, now: number): Message {
     (delivery.has(GroupDelivery.epoch) ? { epoch: delivery.id(GroupDelivery.epoch), offset: delivery.number(GroupDelivery.offset) } : undefined);
   const arrived = now - delivery.number(GroupDelivery.waitedMs);
   const message = new Message(topic.toString(), { buffer, positionOf, arrived }, 0, last === topic ? end : end - last.length, end, buffer.length);
-  return Object.defineProperty(message, 'tries', { value: delivery.number(GroupDelivery.tries) });
+  return Object.defineProperty(message, 'attempt', { value: delivery.number(GroupDelivery.tries) });
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The option `compression`, with a real broker, with one that does not accept it, and with answers that cannot be inflated.
+// The option `compression`, with a real broker, and with answers that cannot be inflated.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, test } from 'node:test';
@@ -73,22 +73,6 @@ for (const [what, packed, compression, message] of [
     await assert.rejects(client.history('log.a'), { code: 'PROTOCOL_ERROR', message });
   });
 }
-
-test('a broker before 0.4 is named by connect(), and by a notice after a reconnect', async () => {
-  const refuse = stream => stream.respond({ ':status': 200, 'grpc-status': 12, 'grpc-accept-encoding': 'identity' }, { endStream: true });
-  const refusal = /does not accept gzip.*upgrade the broker to 0\.4/;
-  const node = await MockNode.start(stage, { heartbeatMs: 60_000, ownAnswers: { Session: refuse } });
-  await assert.rejects(stage.connect(node, { compression: 'gzip', timeout: Infinity }), { code: 'UNSUPPORTED', message: refusal });
-
-  delete node.ownAnswers.Session;
-  const notices = [];
-  const client = await stage.connect(node, { compression: 'gzip', onNotice: notice => notices.push(notice) });
-  node.ownAnswers.Session = refuse;
-  node.cut();
-  await eventually('it is reported', () => notices.some(({ message }) => refusal.test(message)));
-  delete node.ownAnswers.Session;
-  await client.publish('town.square', 'after the upgrade', { timeout: 60_000 });
-});
 
 test('other values of the option are refused', async () => {
   for (const compression of ['zstd', 'GZIP', '', true]) {

@@ -139,9 +139,9 @@ const calls = {
   },
 
   work: ({ of, group, filter, tries, deadline, slow }) => open(of, client.work(group, filter, message => {
-    print('job', of, { topic: message.topic, payload: message.text(), tries: message.tries, position: positionText(message.position) });
+    print('job', of, { topic: message.topic, payload: message.text(), tries: message.attempt, position: positionText(message.position) });
     return answer(message, slow);
-  }, { tries, deadline, onGap: gap => printGap(of, gap) }), () => print('confirmed', of)),
+  }, { maxAttempts: tries, deadline, onGap: gap => printGap(of, gap) }), () => print('confirmed', of)),
   stop: ({ of }) => opened.get(of).then(worker => worker.stop()).then(() => print('stopped', of)),
 
   release: () => release(),

@@ -33,7 +33,7 @@ test('each message goes to one worker, whole', async () => {
   assert.equal(new Set(got.flat().map(message => message.text())).size, 2001);
   assert.ok(got.every(each => each.length > 0));
   const empty = got.flat().find(message => message.text() === '');
-  assert.deepEqual([empty.topic, empty.key, empty.headers, empty.tries, empty.position], [`${topic}.a`, 'k', { a: 'b' }, 1, first.position]);
+  assert.deepEqual([empty.topic, empty.key, empty.headers, empty.attempt, empty.position], [`${topic}.a`, 'k', { a: 'b' }, 1, first.position]);
 });
 
 test('a stored message has the same uid for workers and readers, and a live one has none', async () => {
@@ -77,7 +77,7 @@ test('close waits for the handler, and gives the other messages back', async () 
   finish();
   await closed;
   const got = [];
-  await client.work(group, topic, message => got.push(`${message.text()}/${message.tries}`));
+  await client.work(group, topic, message => got.push(`${message.text()}/${message.attempt}`));
   await eventually('the rest is done', () => got.length === 2);
   assert.deepEqual(got, ['b/1', 'c/1']);
 });
@@ -87,7 +87,7 @@ test('messages that wait behind a stuck one do not become dead letters', async (
   let finish;
   const done = [];
   const handle = message => (message.text() === 'stuck' ? new Promise(resolve => (finish = resolve)) : done.push(message.text()));
-  await client.work(group, topic, handle, { tries: 1, deadline: '1s', prefetch: 10 });
+  await client.work(group, topic, handle, { maxAttempts: 1, deadline: '1s', prefetch: 10 });
   await eventually('the worker is overdue', async () => (await show()).workers[0].state === 'overdue');
   finish();
   await eventually('the others are done', () => new Set(done).size === 2);
@@ -102,7 +102,7 @@ test('the messages of a killed process come again', async () => {
   await eventually('it is at work', () => killed.output.includes('at work'));
   killed.child.kill('SIGKILL');
   const message = await new Promise(resolve => client.work(group, topic, resolve));
-  assert.deepEqual([message.text(), message.tries], ['a', 2]);
+  assert.deepEqual([message.text(), message.attempt], ['a', 2]);
 });
 
 test('a program ends when its worker is stopped and its client closed', async () => {

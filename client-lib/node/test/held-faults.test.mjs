@@ -44,7 +44,7 @@ test('a restart with topics in memory: members join again, and a lease is lost',
   await (await watchMembers(watcher, 'memory.room')).are(['joined ann x']);
   assert.equal((await watcher.request('memory.room', '', { key: 'ann' })).text(), 'here');
   assert.equal(await endOf(lost), 'LEASE_LOST');
-  assert.ok((await watcher.acquire('memory.jobs', 'job')).number > lost.number);
+  assert.ok((await watcher.acquire('memory.jobs', 'job')).fencingToken > lost.fencingToken);
 });
 
 test('a gap does not bring back the data of an earlier join', async () => {

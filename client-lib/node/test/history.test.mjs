@@ -3,8 +3,6 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
 import { InvalidOption } from 'belfry';
-import * as wire from '../dist/wire.js';
-import { MockNode } from './mock-node.mjs';
 import { belfry, eventually, Stage } from './stage.mjs';
 
 const stage = new Stage();
@@ -134,20 +132,4 @@ test('ensureTopics waits for the broker, until it is aborted', async () => {
   proxy.refuse(false);
   await ensured;
   await client.publish('later.1', 'x', { ack: 'stored' });
-});
-
-test('an older broker fails subscriptions that need a newer one, and no others', async () => {
-  const refusalOfSubscribe = subscribe => (subscribe.message(wire.Subscribe.start).has(wire.Start.lastMatching) ? [[wire.Error.code, 16]] : undefined);
-  const old = await stage.connect(await MockNode.start(stage, { refusalOfSubscribe }));
-  for (const options of [{ start: 'earliest', onCaughtUp() {} }, { start: { lastMatching: 5 } }, { start: 'now', onCaughtUp() {} }]) {
-    await assert.rejects(old.subscribe(topic, options), { name: 'SubscribeError', code: 'UNSUPPORTED' });
-  }
-  await old.subscribe(topic, { start: 'earliest' });
-});
-
-test('an older broker fails history() and ensureTopics()', async () => {
-  const statusOf = path => (path.endsWith('/Fetch') ? [3, 'BAD_START: no such start'] : [12, 'no such method']);
-  const old = await stage.connect(await MockNode.start(stage, { statusOf }));
-  await assert.rejects(old.history(topic), { code: 'UNSUPPORTED' });
-  await assert.rejects(old.ensureTopics(topic, { replay: 'disk' }), { code: 'UNSUPPORTED' });
 });

@@ -52,7 +52,7 @@ test('tryAcquire does not wait', async () => {
   const lease = await one.tryAcquire(topic, 'job');
   assert.deepEqual([await one.tryAcquire(topic, 'job'), await other.tryAcquire(topic, 'job')], [undefined, undefined]);
   await lease[Symbol.asyncDispose]();
-  assert.ok((await other.tryAcquire(topic, 'job')).number > lease.number);
+  assert.ok((await other.tryAcquire(topic, 'job')).fencingToken > lease.fencingToken);
 });
 
 test('the value says who has the lease, and new data leaves its number', async () => {
@@ -60,7 +60,7 @@ test('the value says who has the lease, and new data leaves its number', async (
   assert.equal((await other.get(topic, 'job')).text(), 'one');
   await lease.update({ done: 5 });
   const value = await other.get(topic, 'job');
-  assert.deepEqual([value.json(), Number(value.headers['belfry-lease']), lease.signal.aborted], [{ done: 5 }, lease.number, false]);
+  assert.deepEqual([value.json(), Number(value.headers['belfry-lease']), lease.signal.aborted], [{ done: 5 }, lease.fencingToken, false]);
 });
 
 test('a signal or a timeout ends the wait, but not a lease', async () => {
@@ -89,12 +89,12 @@ test('a wait that is given up while its write is under way leaves no lease behin
 test('the lease of a killed process is handed on', async () => {
   const program = stage.program(`
     import { connect } from 'belfry';
-    console.log((await (await connect('${broker.address}')).acquire('${topic}', 'job', { leaveAfter: '1s' })).number);
+    console.log((await (await connect('${broker.address}')).acquire('${topic}', 'job', { leaveAfter: '1s' })).fencingToken);
   `);
   await eventually('the program has the lease', () => program.output.endsWith('\n'));
   const next = one.acquire(topic, 'job');
   program.child.kill('SIGKILL');
-  assert.ok((await next).number > Number(program.output));
+  assert.ok((await next).fencingToken > Number(program.output));
 });
 
 test('a holder that is cut off reports the loss, and can acquire the key again', async () => {
@@ -111,7 +111,7 @@ test('a holder that is cut off reports the loss, and can acquire the key again',
   await lost.release();
   await next.update('the late release has not removed it');
   await next.release();
-  assert.ok(lost.number < next.number && next.number < (await again).number);
+  assert.ok(lost.fencingToken < next.fencingToken && next.fencingToken < (await again).fencingToken);
 });
 
 test('a holder whose connection falls silent reports the loss', async () => {
@@ -135,7 +135,7 @@ test('a lease whose value is removed is lost, and its listener can acquire it ag
   const lost = await one.acquire(topic, 'job');
   const again = new Promise(resolve => lost.signal.addEventListener('abort', () => resolve(one.acquire(topic, 'job'))));
   await other.remove(topic, 'job');
-  assert.ok((await again).number > lost.number);
+  assert.ok((await again).fencingToken > lost.fencingToken);
   assert.equal(lost.signal.reason.code, 'LEASE_LOST');
 });
 
@@ -146,7 +146,7 @@ test('a topic gets a new log: the holder reports the loss, and a waiter gets the
   await belfry(broker, 'topic', 'delete', topic, '--yes');
   await other.put(topic, 'first', 'of the new log');
   assert.equal(await endOf(lost), 'LEASE_LOST');
-  assert.ok((await next).number > lost.number);
+  assert.ok((await next).fencingToken > lost.fencingToken);
 });
 
 test('close() aborts the work at once, and releases the lease when positions are saved', async () => {

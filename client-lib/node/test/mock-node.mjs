@@ -26,6 +26,8 @@ export class MockNode {
   heartbeatMs = 50;
   endpoints = [];
   partitioned = false;
+  /** False: its Welcome is that of a broker before 0.6. */
+  isCurrent = true;
   /** Whether it does not reach the leader of a topic, while it is partitioned. */
   isUnreachable = () => true;
   /** It reads, and answers nothing. */
@@ -36,8 +38,6 @@ export class MockNode {
   /** They return a belfry.v1.Error to refuse a subscription, or a publish. */
   refusalOfSubscribe = () => undefined;
   refusalOfPublish = () => undefined;
-  /** How any call but Session ends. */
-  statusOf = () => [12, 'no such method'];
   /** By the name of a method: a function that gets the stream of such a call, and answers in place of this node. */
   ownAnswers = {};
   /** Called behind the answer to an unsubscribe. */
@@ -105,8 +105,7 @@ export class MockNode {
     const answer = this.ownAnswers[path.split('/').at(-1)];
     if (answer !== undefined) return answer(stream.on('error', () => {}));
     if (!path.endsWith('/Session')) {
-      const [status, message] = this.statusOf(path);
-      return stream.on('error', () => {}).respond({ ':status': 200, 'grpc-status': status, 'grpc-message': message }, { endStream: true });
+      return stream.on('error', () => {}).respond({ ':status': 200, 'grpc-status': 12, 'grpc-message': 'no such method' }, { endStream: true });
     }
     this.#stream = stream.on('error', () => {}).on('end', () => stream.end());
     stream.respond({ ':status': 200, 'content-type': 'application/grpc' });
@@ -138,7 +137,8 @@ export class MockNode {
   }
   #onHello() {
     this.#send(ServerFrame.welcome, [
-      [Welcome.heartbeatMs, this.heartbeatMs], [Welcome.user, ''], [Welcome.endpoint, this.address], [Welcome.partitioned, Number(this.partitioned)],
+      [Welcome.heartbeatMs, this.heartbeatMs], [Welcome.idempotencyKeys, Number(this.isCurrent)],
+      [Welcome.user, ''], [Welcome.endpoint, this.address], [Welcome.partitioned, Number(this.partitioned)],
       ...this.endpoints.map(address => [Welcome.endpoints, address]),
     ]);
   }

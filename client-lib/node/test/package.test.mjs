@@ -89,9 +89,9 @@ test('its types fit both kinds of modules, without the types of anything else', 
       await using ann: Member = await client.join('state.room', 'ann', { name: 'Ann' }, { leaveAfter: '5s', onRequest: request => request.text() });
       await using room = await client.presence('state.room', ({ type, member, cause }: MemberEvent) => void [type, member.length, cause]);
       await using lease: Lease = await client.acquire('state.jobs', 42, { signal: AbortSignal.timeout(await client.count('state.room')) });
-      void [ann.key, room.size, lease.number.toFixed(), lease.signal.aborted, (await client.members('state.room'))[0].key];
+      void [ann.key, room.size, lease.fencingToken.toFixed(), lease.signal.aborted, (await client.members('state.room'))[0].key];
       // @ts-expect-error
-      void (await client.tryAcquire('state.jobs', 42)).number;
+      void (await client.tryAcquire('state.jobs', 42)).fencingToken;
       await client.serve('price.*', async request => ({ price: request.text().length }), { concurrency: 1 });
       const reply: Message = await client.request('price.tea', '', { key: 'ann' });
       const replies: Message[] = await client.requestAll('price.tea', reply.payload, { replies: 2 })

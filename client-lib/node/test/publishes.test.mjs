@@ -18,7 +18,6 @@ const fails = (code, published = false) => error => {
   assert.equal(error.code, code);
   assert.equal(error.published, published);
   assert.notEqual(error.fix, '');
-  assert.equal(error.cure, error.fix);
   return true;
 };
 

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Members, leases and requests of users without the rights for them, and with a broker that is too old.
+// Members, leases and requests of users without the rights for them.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import http2 from 'node:http2';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { HOST, Stage } from './stage.mjs';
+import { Stage } from './stage.mjs';
 
 const RIGHTS = { server: ['publish', 'subscribe', 'read'], asker: ['publish'], answerer: ['subscribe'], watcher: ['subscribe', 'read'] };
 const DENIED = { code: 'PERMISSION_DENIED' };
@@ -47,18 +45,4 @@ test('asking needs publish, serving needs subscribe, and replying no right', asy
   await assert.rejects(asker.serve('ask.who', () => {}), DENIED);
   await assert.rejects(answerer.request('ask.who'), DENIED);
   await assert.rejects(answerer.request('state.users', '', { key: 'ann' }), DENIED);
-});
-
-test('a broker whose Welcome names no user is too old', async () => {
-  // One gRPC message: a ServerFrame with an empty Welcome.
-  const welcome = Buffer.from([0, 0, 0, 0, 2, 0x0a, 0]);
-  const server = http2.createServer().listen(0, HOST);
-  server.on('stream', stream => {
-    stream.on('error', () => {}).respond({ ':status': 200, 'content-type': 'application/grpc' });
-    stream.on('end', () => stream.end()).resume().write(welcome);
-  });
-  await once(server, 'listening');
-  stage.programs.push({ end: () => server.close() });
-  const client = await stage.connect({ address: `${HOST}:${server.address().port}` });
-  for (const call of ['join', 'acquire', 'request']) await assert.rejects(client[call]('state.room', 'ann'), { code: 'UNSUPPORTED', message: /too old/ });
 });

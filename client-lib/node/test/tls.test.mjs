@@ -56,7 +56,7 @@ test('one name in a certificate is enough for all addresses', async () => {
   await login('elsewhere', { ca: file('ca.pem') }, { servers: [brokers.elsewhere.address, away.address] });
 });
 
-for (const [what, broker, tls, cure] of [
+for (const [what, broker, tls, fix] of [
   ['a certificate for another name', 'elsewhere', { ca: file('ca.pem') }, /127\.0\.0\.3.*connect with/],
   ['an authority that nobody knows', 'right', true, /tls\.ca/],
   ['another authority', 'right', { ca: file('stranger.pem') }, /tls\.ca/],
@@ -66,7 +66,7 @@ for (const [what, broker, tls, cure] of [
 ]) {
   test(`${what}: the error says what to do`, () => assert.rejects(login(broker, tls, { timeout: 500 }), error => {
     assert.ok(error instanceof ConnectError);
-    assert.match(error.message, cure);
+    assert.match(error.message, fix);
     return true;
   }));
 }

@@ -121,7 +121,7 @@ test('what is wrong is refused at once, and changes nothing', async () => {
 
 test('topics without values say so', async () => {
   for (const [name, code] of [['log.a', 'NO_KEYS'], ['town.square', 'NO_REPLAY']]) {
-    const advice = { code, message: /keys/, cure: /--replay disk --keys/ };
+    const advice = { code, message: /keys/, fix: /--replay disk --keys/ };
     await assert.rejects(client.get(name, 'a'), advice);
     await assert.rejects(client.put(name, 'a', '1'), { ...advice, published: false });
     await assert.rejects(client.remove(name, 'a'), advice);

@@ -6,7 +6,8 @@ import http2 from 'node:http2';
 import net from 'node:net';
 import { after, before, test } from 'node:test';
 import { connect, ConnectError } from 'belfry';
-import { HOST, Stage } from './stage.mjs';
+import { MockNode } from './mock-node.mjs';
+import { eventually, HOST, Stage } from './stage.mjs';
 
 const stage = new Stage();
 let broker;
@@ -80,3 +81,18 @@ for (const [status, code, retryable] of [[401, 'UNAUTHENTICATED', false], [403, 
       assert.rejects(connect({ servers: address, timeout: 1000 }), fails(code, retryable, `HTTP status ${status} from ${address}`)));
   });
 }
+
+test('a broker before 0.6 is refused by connect(), and by a notice after a reconnect', async () => {
+  const refusal = { code: 'VERSION_MISMATCH', message: /through 0\.6, or with all nodes stopped/ };
+  const node = await MockNode.start(stage, { heartbeatMs: 60_000, isCurrent: false });
+  await assert.rejects(stage.connect(node, { timeout: Infinity }), refusal);
+
+  node.isCurrent = true;
+  const notices = [];
+  const client = await stage.connect(node, { onNotice: notice => notices.push(notice) });
+  node.isCurrent = false;
+  node.cut();
+  await eventually('it is reported', () => notices.some(({ code }) => code === refusal.code));
+  node.isCurrent = true;
+  await client.publish('town.square', 'after the upgrade', { timeout: 60_000 });
+});

@@ -140,7 +140,7 @@ class Driver:
 
     async def acquire(self, of, topic, key, leave_after=None):
         lease = await self.open(of, self.client.acquire(topic, key, **seconds(leave_after=leave_after)))
-        tell("held", of, number=lease.number)
+        tell("held", of, number=lease.fencing_token)
         if (await lease.wait_ended()).code == "LEASE_LOST":
             tell("lost", of)
 
@@ -164,9 +164,10 @@ class Driver:
 
     async def work(self, of, group, filter, tries=None, deadline=None, slow=False):
         def handler(job):
-            tell("job", of, topic=job.topic, payload=job.text(), tries=job.tries, position=job.id)
+            tell("job", of, topic=job.topic, payload=job.text(), tries=job.attempt, position=job.id)
             return self.answer(job, slow)
-        await self.open(of, self.client.work(group, filter, handler, tries=tries, on_gap=lambda gap: tell_gap(of, gap),
+        await self.open(of, self.client.work(group, filter, handler, max_attempts=tries,
+                                             on_gap=lambda gap: tell_gap(of, gap),
                                              **seconds(deadline=deadline)))
         tell("confirmed", of)
 

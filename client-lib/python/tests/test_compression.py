@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The option `compression`, with a real broker, with one that does not accept it, and with answers that cannot be
-inflated."""
+"""The option `compression`, with a real broker, and with answers that cannot be inflated; a broker that is too old."""
 import asyncio
 import contextlib
 import gzip
@@ -81,11 +80,12 @@ async def test_an_answer_that_cannot_be_inflated_is_refused(packed, compression,
     assert words in str(caught.value)
 
 
-async def test_a_broker_before_0_4_is_named():
-    async with mock_node(response(END_STREAM, {"grpc-status": "12", "grpc-accept-encoding": "identity"})) as address:
-        with fails_with("UNSUPPORTED", belfry.ConnectError) as caught:
-            await belfry.connect(address, compression="gzip", timeout=None)
-    assert f"{address} does not accept gzip; upgrade the broker to 0.4" in str(caught.value)
+async def test_a_broker_before_0_6_is_refused():
+    empty_welcome = bytes([0, 0, 0, 0, 2, 0x0a, 0])
+    async with mock_node(response(0, {}) + frame(DATA, 0, 1, empty_welcome)) as address:
+        with fails_with("VERSION_MISMATCH", belfry.ConnectError) as caught:
+            await belfry.connect(address, timeout=None)
+    assert "through 0.6, or with all nodes stopped" in str(caught.value)
 
 
 @pytest.mark.parametrize("compression", ["zstd", "GZIP", "", True])

@@ -150,7 +150,7 @@ async def test_a_holder_that_is_cut_off_stops_before_the_next_starts(stage):
     lease = await (await stage.connect(proxy)).acquire("state.jobs", "j", leave_after=1)
     successor = await stage.connect(broker)
     proxy.swallows = True
-    assert (await successor.acquire("state.jobs", "j")).number > lease.number
+    assert (await successor.acquire("state.jobs", "j")).fencing_token > lease.fencing_token
     assert not lease.held
     assert (await lease.wait_ended()).code == "LEASE_LOST"
 

@@ -9,7 +9,6 @@ import pytest
 
 import belfry
 import belfry.blocking
-from belfry import _topic_settings, _wire
 from stage import PATIENCE, command, eventually, fails_with
 
 
@@ -142,25 +141,6 @@ async def test_servers_at_each_node_of_a_cluster_declare_the_same_topics(stage):
         messages = await client.subscribe("rooms.1", start=belfry.LastMatching(2),
                                           on_caught_up=lambda: messages.close())
         assert [each.json() async for each in messages] == numbers(await client.history("rooms.1", count=2)) == [1, 2]
-
-
-async def test_an_older_broker_fails_what_needs_a_newer_one_and_nothing_else(stage, broker, monkeypatch):
-    # The broker knows these numbers and this method as little as an older broker knows the real ones.
-    for number, name in enumerate(["last_matching", "caught_up", "checkpoints"], 1000):
-        monkeypatch.setattr(_wire.Start, name, number)
-    monkeypatch.setattr(_wire.FetchRequest, "before", 1000)
-    monkeypatch.setattr(_topic_settings, "_METHOD", "Admin/Unknown")
-    client = await stage.connect(broker)
-    stored = await client.publish("log.a", "x", ack="stored")
-    for call in (lambda: client.history("log.a"), lambda: client.history("log.a", before=stored.id),
-                 lambda: client.subscribe("log.a", start="earliest", caught_up=True),
-                 lambda: client.subscribe("log.>", start="now", on_caught_up=print),
-                 lambda: client.subscribe("log.a", start=belfry.LastMatching(5)),
-                 lambda: client.ensure_topics("log.a", replay="disk")):
-        with fails_with("UNSUPPORTED") as caught:
-            await call()
-        assert "too old" in str(caught.value)
-    assert (await anext(await client.subscribe("log.a", start="earliest"))).id == stored.id
 
 
 def test_the_blocking_client(broker, monkeypatch):

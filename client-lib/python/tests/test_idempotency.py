@@ -32,7 +32,4 @@ async def test_a_key_that_cannot_be_honoured_is_refused(stage, broker):
                              ("log.a", "", "INVALID_OPTION"), ("log.a", 7, "INVALID_OPTION")]:
         with fails_with(code):
             await client.publish(topic, "x", idempotency_key=key)
-    client._publishes.takes_idempotency_keys = False
-    with fails_with("UNSUPPORTED", belfry.PublishError):
-        await client.publish("log.a", "x", idempotency_key="k")
     assert (await client.publish("log.a", "x", ack="stored")).position.offset == 0

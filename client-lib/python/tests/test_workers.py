@@ -78,8 +78,8 @@ async def test_workers_share_the_messages_and_retry_failures(stage, broker):
     async def handler(job):
         if job.text() == "bad":
             raise ValueError("cannot")
-        handled.append((job.json(), job.tries))
-    options = {"tries": 2, "backoff": timedelta(milliseconds=10), "dead_letter": "log.dead", "concurrency": 4}
+        handled.append((job.json(), job.attempt))
+    options = {"max_attempts": 2, "backoff": timedelta(milliseconds=10), "dead_letter": "log.dead", "concurrency": 4}
     for _ in range(2):
         await (await stage.connect(broker)).work("g", "log.jobs", handler, **options)
     dead = await client.subscribe("log.dead", start="earliest")
@@ -97,10 +97,10 @@ async def test_a_handler_that_never_returns_is_cancelled_at_its_deadline(stage, 
 
     async def handler(job):
         try:
-            if job.tries == 1:
+            if job.attempt == 1:
                 await forever()
         finally:
-            events.append((job.tries, job.expired))
+            events.append((job.attempt, job.expired))
     async with client.work("g", "log.jobs", handler, deadline=1, backoff=0.01):
         await client.publish("log.jobs", "x", ack="stored")
         await eventually("it is redelivered", lambda: len(events) == 2)
@@ -128,11 +128,11 @@ async def test_an_extended_deadline_outlasts_that_of_the_group(stage, broker):
     attempts, go_on = [], asyncio.Event()
 
     async def handler(job):
-        attempts.append((job.text(), job.tries))
+        attempts.append((job.text(), job.attempt))
         if job.text() == "long":
             job.extend_deadline(timedelta(hours=1))
             await go_on.wait()
-            attempts.append(("finished", job.tries))
+            attempts.append(("finished", job.attempt))
         elif job.attempt < 3:
             await forever()
     async with client.work("g", "log.jobs", handler, deadline=1, backoff=0.01, concurrency=3):
@@ -154,7 +154,7 @@ async def test_a_worker_that_ends_finishes_its_message_and_returns_the_others(st
     async def handler(job):
         began.set()
         await (end() if "within" in how else go_on.wait())
-        handled.append((job.json(), job.tries))
+        handled.append((job.json(), job.attempt))
     for number in range(3):
         await client.publish("log.jobs", number, ack="stored")
     worker = await client.work("g", "log.jobs", handler, prefetch=5, backoff=0.01)
@@ -162,7 +162,7 @@ async def test_a_worker_that_ends_finishes_its_message_and_returns_the_others(st
     if "within" not in how:
         await asyncio.gather(end(), asyncio.to_thread(asyncio.get_running_loop().call_soon_threadsafe, go_on.set))
     await eventually("it has ended", lambda: worker.closed and handled)
-    await successor.work("g", "log.jobs", lambda job: handled.append((job.json(), job.tries)))
+    await successor.work("g", "log.jobs", lambda job: handled.append((job.json(), job.attempt)))
     # A handler that has closed its client cannot acknowledge its message.
     await eventually("the others are handled", lambda: len(handled) == 3 + (how == "close within"))
     assert sorted({number for number, _ in handled}) == [0, 1, 2]

@@ -220,7 +220,6 @@ export class BelfryAdapter extends Adapter implements Respondent {
   /** The rooms of this namespace on all servers, including the private room of each socket. */
   async allRooms(): Promise<Set<Room>> {
     const here = [...this.rooms.keys()];
-    // Earlier versions do not know `onlyRooms`, and answer with their sockets, which have `rooms` too.
     const others = (await this.#collect({ onlyRooms: true })) as { rooms: Room[] }[];
     return new Set([...here, ...others.flatMap(({ rooms }) => rooms)]);
   }

@@ -23,7 +23,7 @@ export interface QuestionHeader {
   question: string;
   /** Without it, nobody waits for an answer. */
   id?: number;
-  /** The server understands pieces, pauses and failures. Earlier versions do not. */
+  /** Servers of 0.6 answer in pieces only if this is set. */
   pieces?: true;
   /** Dates and other special values in the answer are to be kept. */
   exact?: true | undefined;
@@ -32,7 +32,7 @@ export interface QuestionHeader {
 }
 interface PartHeader {
   id: number;
-  /** Counts the messages of an answer. Earlier versions do not. */
+  /** Counts the messages of an answer. */
   part?: number;
   /** Nothing follows until the other server asks for more. */
   pause?: true | undefined;
@@ -70,8 +70,6 @@ export class Answer {
       this.#unsent.push([header, encodeValue(values, this.#question.exact)]);
     } catch (error) {
       report('cannot serialize a response to another server', error);
-      // An earlier version would take the failure for an empty answer. Its question ends at the timeout.
-      if (!this.#question.pieces) this.#window = 0;
       this.#unsent.push([{ ...header, failure: error instanceof Error ? error.message : String(error) }, ['[]']]);
     }
     this.#sendWindow();
@@ -88,12 +86,10 @@ export class Answer {
     }
   }
   #sendFrame(header: AnswerHeader, body: Part[]): void {
-    const { pieces } = this.#question;
     const bytes = body.reduce((sum, part) => sum + Buffer.byteLength(part), 0);
     const whole = { ...header, joining: header.last ? joinsOf(this.#sender.id) : undefined };
-    if ((bytes <= this.#pieceBytes || !pieces) && this.#send(whole, body, bytes)) return;
-    if (pieces) this.#rest = Buffer.from(writeFrame(this.#sender.id, header, body));
-    else this.#window = 0;
+    if (bytes <= this.#pieceBytes && this.#send(whole, body, bytes)) return;
+    this.#rest = Buffer.from(writeFrame(this.#sender.id, header, body));
   }
   #sendPiece(rest: Buffer): void {
     const piece = rest.subarray(0, this.#pieceBytes);
@@ -104,7 +100,7 @@ export class Answer {
   }
   /** Returns false if the message is over the broker's limit. */
   #send(header: AnswerHeader | PieceHeader, body: Part[], bytes: number): boolean {
-    const window = this.#question.pieces ? this.#window - bytes : this.#window;
+    const window = this.#window - bytes;
     const pause = window <= 0 || undefined;
     try {
       void this.#sender.publish(this.#topic, writeFrame(this.#sender.id, { ...header, part: this.#parts, pause }, body));

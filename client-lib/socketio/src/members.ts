@@ -19,7 +19,7 @@ interface Member {
   silence: number;
   /** In ms: for how long it has ignored probes. */
   unresponsiveFor: number;
-  /** Earlier versions do not name it. */
+  /** Unknown until the server has said hello. */
   parser: string | undefined;
 }
 

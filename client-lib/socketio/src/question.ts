@@ -49,7 +49,7 @@ export class Question {
   /** Returns false if the message was not expected. After a lost message, the answer of that server stays incomplete. */
   receive({ from, header, body }: Frame<AnswerHeader | PieceHeader>): boolean {
     const progress = this.#waiting.get(from);
-    if (progress === undefined || (header.part ?? progress.parts) !== progress.parts) return false;
+    if (progress === undefined || header.part !== progress.parts) return false;
     ++progress.parts;
     if (header.kind === 'answer') {
       this.#answer({ from, header, body });

@@ -32,8 +32,8 @@ export class Sender {
   /** Throws if the frame is over the broker's limit. Other failures are rejections that need no handler: the client reports them. */
   publish(topic: string, frame: string | Buffer, options?: PublishOptions): Promise<Published> {
     const published = this.client.publish(topic, frame, options);
-    // Socket.IO's emit() is synchronous, so the rejection is not enough. Older versions of the client do not show the limit.
-    const limit = this.client.payloadBytesMax ?? Infinity;
+    // Socket.IO's emit() is synchronous, so the rejection is not enough.
+    const limit = this.client.payloadBytesMax;
     if (3 * frame.length > limit && Buffer.byteLength(frame) > limit) {
       throw new BelfryError(TOO_LARGE, `the packet has ${Buffer.byteLength(frame)} bytes, which is over the broker's limit (limits.payload_bytes)`);
     }

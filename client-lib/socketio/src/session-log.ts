@@ -20,7 +20,7 @@ export interface SessionRecord {
   /** What the browser has certainly received. */
   place: string;
   server: string;
-  /** In ms: when the connection was lost. Unknown if the server was killed, or is of an earlier version. */
+  /** In ms: when the connection was lost. Unknown if the server was killed. */
   lostAt?: number | undefined;
   /** The browser or the application has ended the session. */
   ended?: true;

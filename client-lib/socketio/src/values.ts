@@ -8,7 +8,7 @@ import { bytesOf, type Part } from './frames.js';
 /** A date, or a number that is not finite, and the keys that lead to it. JSON changes these values, but parsers such as msgpack do not. */
 export type Special = [path: string[], kind: 'date' | 'number', number: string];
 
-/** `exact`: special values are decoded as they are now. They are listed in a last part, which earlier versions ignore. */
+/** `exact`: special values are decoded as they are now. They are listed in a last part. */
 export function encodeValue(value: unknown, exact = false): Part[] {
   const bytes: Uint8Array[] = [];
   // Stands for bytes in the text. The mark is random, so that no text of the application is taken for it.

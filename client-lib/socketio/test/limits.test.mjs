@@ -226,26 +226,3 @@ test('Socket.IO 4.0', async t => {
   await Promise.all([ann.next('news'), ben.next('news')]);
   for (const server of [a, b]) assert.equal((await server.fetchSockets()).length, 2);
 });
-
-test('a server of version 0.4.0 asks and is asked', async t => {
-  const app = application(t);
-  const a = await app.server(PATIENT);
-  const ann = await app.browser(a);
-  ann.remote.data = 'x'.repeat(1 << 20);
-  const old = await stage.connect(broker);
-  const send = (topic, header, content) => old.publish(`${app.key}.${topic}`, `old_8chr${JSON.stringify(header)}\n${JSON.stringify(content)}`);
-  const answers = [];
-  let server;
-  await old.subscribe(`${app.key}.server.old_8chr`, message => {
-    const [line, body] = message.text().split('\n');
-    const { kind, question, id } = JSON.parse(line.slice(8));
-    server = line.slice(0, 8);
-    if (kind === 'answer') answers.push(...JSON.parse(body));
-    if (question === 'sockets') void send(`server.${server}`, { kind: 'answer', id, last: true }, [{ id: 'ben', rooms: ['ben', 'red'] }]);
-  });
-  await send('servers', { kind: 'hello' }, null);
-  await eventually('it is greeted', () => server);
-  assert.deepEqual(await a.of('/').adapter.allRooms(), new Set([ann.id, 'ben', 'red']));
-  await send(`server.${server}`, { kind: 'question', namespace: '/', question: 'sockets', id: 1 }, { rooms: [], except: [] });
-  await eventually('it has its answer', () => answers[0]?.data === ann.remote.data);
-});

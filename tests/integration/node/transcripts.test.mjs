@@ -24,7 +24,7 @@ const LACKS = {
 
 // What a welcome says unless the transcript says otherwise.
 const WELCOME = {
-  version: 1, node_id: "a", resume_token: "c0ffee", heartbeat_ms: 60_000, grace_ms: 30_000,
+  version: 1, node_id: "a", resume_token: "c0ffee", heartbeat_ms: 60_000, grace_ms: 30_000, idempotency_keys: true,
   limits: { payload_bytes: 1 << 20, topic_bytes: 255, subscriptions: 100_000, frame_bytes: 8 << 20 },
 };
 

@@ -136,14 +136,13 @@ class Client(Resource):
         if self._finished or asyncio._get_running_loop() is not self._loop:
             self._check_open(PublishError)
         level = ACCEPTED if ack == "accepted" else check_choice("ack", ack, ACKS)
-        if keyed := idempotency_key is not None:
+        if idempotency_key is not None:
             level = max(level, STORED)
-        plain = key is None and headers is None and not counts and not keyed
+        plain = key is None and headers is None and not counts and idempotency_key is None
         return self._publishes.add(topic.name if isinstance(topic, Topic) else topic,
                                    payload if type(payload) is bytes else encode_payload(payload), level,
                                    None if plain else tail_of(level, key, headers, counts, idempotency_key),
-                                   TIMEOUT if timeout is TIMEOUT else seconds_of("timeout", timeout), reported,
-                                   keyed=keyed)
+                                   TIMEOUT if timeout is TIMEOUT else seconds_of("timeout", timeout), reported)
 
     async def flush(self, *, timeout: Duration | None = None) -> None:
         """Returns when every publish so far has a result."""

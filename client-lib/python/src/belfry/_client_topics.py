@@ -47,9 +47,6 @@ class OwnTopic:
     def open(self) -> None:
         if self._subscriber is not None:
             return
-        if self._connection.user is None:
-            raise BelfryError("UNSUPPORTED", "the broker is too old for requests, members, leases and consumer groups",
-                              advise=True)
         self.name = f"{self._prefix}{secrets.token_hex(12)}.{self._connection.user}"
         self._subscriber = Subscriber(self._connection, CheckedFilter(LITERAL, self.name), self._on_message,
                                       on_gap=ignore)

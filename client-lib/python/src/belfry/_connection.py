@@ -71,8 +71,7 @@ class Connection:
         """Why there is no connection."""
         self.down_since = time.monotonic()
         """When the last session ended, or the client began."""
-        self.user: str | None = None
-        """None: the broker is too old to say it."""
+        self.user = ""
         self.loop = asyncio.get_running_loop()
         self._timers = Timers()
         self._on_state = isolated(options.on_state)
@@ -242,16 +241,16 @@ class Connection:
             self._raise = min(self._raise * 60, 1 << 52)
         if why.code == "SLOW_SUBSCRIBER":
             self.routes.end_slow(why)
-        gzip_refused = self.options.gzip and why.code == "UNSUPPORTED"
-        if why.code == "TAKEN_OVER" or gzip_refused and self._ever_live:
+        if why.code == "TAKEN_OVER" or why.code == "VERSION_MISMATCH" and self._ever_live:
             self.notices.report(why)
-        if self.is_refused or ((why.code in _FINAL_AT_THAT_NODE or gzip_refused) and not why.retryable
+        if self.is_refused or (why.code in _FINAL_AT_THAT_NODE and not why.retryable
                                and self._failures >= len(self.options.servers)):
             self._give_up("")
         self._tell_state(why)
 
     def _wait_after(self, why: BelfryError, lived: float | None) -> float:
-        if why.code in ("UNAUTHENTICATED", "PERMISSION_DENIED"):  # The broker does not change its mind by being asked.
+        # The broker does not change its mind by being asked.
+        if why.code in ("UNAUTHENTICATED", "PERMISSION_DENIED", "VERSION_MISMATCH"):
             return _BACKOFF[1] * random.uniform(0.5, 1)
         if lived is None:
             return self._attempts.next()
@@ -377,6 +376,9 @@ class Connection:
     def _on_welcome(self, welcome: Fields) -> None:
         if self._phase != "opening":
             raise ValueError("a second welcome")
+        if not welcome.flag(wire.Welcome.idempotency_keys):  # The first release with this flag is 0.6.
+            return self._end_now(BelfryError("VERSION_MISMATCH", "the broker is older than 0.6; upgrade its cluster "
+                                             "through 0.6, or with all nodes stopped"))
         self._timers.clear_all()
         self._phase, self._ever_live, self.problem = "live", True, None
         self._failures = self._silent_attempts = self._unacknowledged = 0
@@ -384,11 +386,10 @@ class Connection:
         self._wake_check.reset()
         limits = welcome.message(wire.Welcome.limits)
         self.publishes.payload_max = limits.number(wire.Limits.payload_bytes) or 64 << 20
-        self.publishes.takes_idempotency_keys = welcome.flag(wire.Welcome.idempotency_keys)
         self._frame_max = limits.number(wire.Limits.frame_bytes) or 1 << 20
         resumed = welcome.flag(wire.Welcome.resumed) and bool(self._resume_token)
         self._resume_token = welcome.data(wire.Welcome.resume_token)
-        self.user = welcome.text(wire.Welcome.user) if welcome.has(wire.Welcome.user) else None
+        self.user = welcome.text(wire.Welcome.user)
         self._node_address = welcome.text(wire.Welcome.endpoint)
         self._endpoints.learn(welcome.texts(wire.Welcome.endpoints), welcome.texts(wire.Welcome.fallbacks))
         self.login.ends_in(welcome.number(wire.Welcome.login_ends_ms))

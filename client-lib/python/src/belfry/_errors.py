@@ -7,7 +7,7 @@ from . import _wire as wire
 from ._codes import CODES
 from ._protobuf import Fields
 
-_CURES = dict(CODES.values())
+_FIXES = dict(CODES.values())
 # gRPC statuses that come without a code of Belfry.
 _STATUSES = {3: "PROTOCOL_ERROR", 5: "NOT_FOUND", 7: "PERMISSION_DENIED", 9: "NO_REPLAY", 11: "BAD_POSITION",
              12: "UNSUPPORTED", 16: "UNAUTHENTICATED"}
@@ -22,18 +22,13 @@ class BelfryError(Exception):
 
     def __init__(self, code: str, message: str, *, retryable: bool = False, advise: bool = False,
                  cause: BaseException | None = None) -> None:
-        """`advise`: append the cure to the message."""
+        """`advise`: append the fix to the message."""
         self.code = code
-        self.cure = _CURES.get(code, "")
+        self.fix = _FIXES.get(code, "")
         self.retryable = retryable
-        super().__init__(f"{message}; {self.cure}" if advise else message)
+        super().__init__(f"{message}; {self.fix}" if advise else message)
         if cause is not None:
             self.__cause__ = cause
-
-    @property
-    def fix(self) -> str:
-        """`cure` is an older spelling."""
-        return self.cure
 
     def __reduce__(self) -> tuple[Any, ...]:
         # Celery and multiprocessing pickle exceptions.
@@ -70,15 +65,11 @@ def closed_error(what: str = "the client") -> BelfryError:
     return BelfryError("CLIENT_CLOSED", f"{what} was closed")
 
 
-def too_old_for(feature: str) -> BelfryError:
-    return BelfryError("UNSUPPORTED", f"the broker is too old for {feature}", advise=True)
-
-
 def with_keys_advice(error: E, topic: str) -> E:
     """For a call that needs a key-value store. The broker says NO_REPLAY first, but replay alone would not do."""
     if error.code == "NO_REPLAY":
-        error.cure = _CURES["NO_KEYS"]
-        error.args = (f"{topic} has no key-value store; {error.cure}",)
+        error.fix = _FIXES["NO_KEYS"]
+        error.args = (f"{topic} has no key-value store; {error.fix}",)
     return error
 
 
@@ -115,13 +106,13 @@ def error_from(error: Fields) -> BelfryError:
 def error_of_status(status: int, message: str) -> BelfryError:
     """Of the status of a gRPC call, whose message begins with the name of a code if there is one."""
     named = re.fullmatch(r"([A-Z_]+): (.*)", message, re.DOTALL)
-    if named and named[1] in _CURES:
+    if named and named[1] in _FIXES:
         return _told(named[1], named[2], status in _RETRYABLE_STATUSES)
     return _told(_STATUSES.get(status, "CONNECTION_LOST"), message or f"the call ended with status {status}",
                  status in _RETRYABLE_STATUSES)
 
 
 def _told(code: str, text: str, retryable: bool) -> BelfryError:
-    if code == "NO_REPLAY":  # The broker's advice names options of the command line.
-        return BelfryError(code, text.split(";")[0].replace("--ack", "ack"), retryable=retryable, advise=True)
+    if code == "NO_REPLAY":  # The broker's advice is for all kinds of clients.
+        return BelfryError(code, text.split(";")[0], retryable=retryable, advise=True)
     return BelfryError(code, text or code, retryable=retryable)

@@ -38,14 +38,3 @@ def inflate(packed: bytes) -> bytes:
 
 def _unreadable(what: str) -> BelfryError:
     return BelfryError("PROTOCOL_ERROR", f"the broker sent a message that {what}", advise=True)
-
-
-def refusal_of_gzip(address: str, accepted: str | None) -> BelfryError | None:
-    """`accepted`: the header grpc-accept-encoding of a call that has ended with UNIMPLEMENTED. None if gzip was not
-    the reason."""
-    if accepted is None or "gzip" in map(str.strip, accepted.split(",")):
-        return None
-    cure = "upgrade the broker to 0.4 or later, or omit `compression`"
-    error = BelfryError("UNSUPPORTED", f"{address} does not accept gzip; {cure}")
-    error.cure = cure
-    return error

@@ -53,7 +53,7 @@ class HeldKey:
         # The broker may count this client among the holders.
         self._written = False
         self._seen: Message | None = None
-        self._lease_number = 0
+        self._fencing_token = 0
         self._block_left: asyncio.Future[None] | None = None
         self._releasing: list[Claim] = []
         # Names the timer that runs while the lease is free and other waiters go first.
@@ -172,7 +172,7 @@ class HeldKey:
             elif all([self._serve(claim) for claim in self.claims]):  # Clients that see a member can ask it at once.
                 self._write(self.claims[-1])
         elif self._stage == "held" and self.kind == "lease" and self._serve(self.claims[0]):
-            self.claims[0].on_held(self._lease_number)
+            self.claims[0].on_held(self._fencing_token)
 
     def _take_seen(self) -> bool:
         """Returns whether a lease was lost."""
@@ -262,9 +262,9 @@ class HeldKey:
         if self._version == version:
             self._stage = "taken" if taken else "held"
         claims = self.claims[:1] if self.kind == "lease" else self.claims[:]
-        if number != self._lease_number:
+        if number != self._fencing_token:
             self._lose_lease()
-        self._lease_number = number
+        self._fencing_token = number
         for claim in claims:
             if taken:
                 claim.on_taken()

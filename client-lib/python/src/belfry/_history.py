@@ -10,7 +10,7 @@ from typing import NamedTuple
 from . import _wire as wire
 from ._arguments import check_integer, check_keys
 from ._connection import Connection
-from ._errors import BelfryError, InvalidOption, closed_error, too_old_for, with_keys_advice
+from ._errors import BelfryError, InvalidOption, closed_error, with_keys_advice
 from ._events import Gap, TopicGap, gap_from
 from ._filter import LITERAL, CheckedFilter
 from ._message import Message, read_messages
@@ -45,7 +45,7 @@ class Fetch:
     def __init__(self, connection: Connection, pool: Pool, topic: str, start: Start, keys: Iterable[str] | None = None,
                  to: int | None = None, limit: int | None = None, skip_damaged: bool = False,
                  count_values: bool = False, before: Position | None = None, whole: bool = False) -> None:
-        """`whole`: it fails instead of continuing. `before` needs LastMatching, which older brokers refuse."""
+        """`whole`: it fails instead of continuing."""
         if isinstance(start, Positions):
             raise InvalidOption("start: a fetch reads one topic; use Offset or After")
         if start == "state" and to is not None:
@@ -78,8 +78,6 @@ class Fetch:
             except BelfryError as error:
                 if error.code == "NOT_FOUND":  # The topic has no message yet.
                     return
-                if error.code == "BAD_START" and self._start.kind == wire.Start.last_matching:
-                    raise too_old_for("history() and LastMatching") from None
                 if self._start.kind == wire.Start.state:
                     with_keys_advice(error, self._topic)
                 if error.code == "BAD_POSITION" and self._next is not None and not self._answered:
@@ -122,8 +120,6 @@ class Fetch:
         self._answered = True
         if last is not None:
             self._next = Position(last.epoch, last.offset + 1)
-        if self._keys is not None:  # Older brokers ignore the keys.
-            messages = [message for message in messages if message.key in self._keys]
         if self._left is not None:
             messages = messages[:self._left]
             self._left -= len(messages)

@@ -48,8 +48,6 @@ class Lease(_Hold):
         super().__init__(claim)
         self.fencing_token = claim.number
         """Greater than that of each earlier lease of the topic."""
-        self.number = claim.number
-        """An older spelling of `fencing_token`."""
         self._interrupted: asyncio.Task[object] | None = None
 
     @property

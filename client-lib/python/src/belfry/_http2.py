@@ -14,7 +14,7 @@ import hpack
 from . import _tls
 from ._endpoints import unix_path
 from ._errors import BelfryError, describe, error_of_status
-from ._gzip import compress, refusal_of_gzip
+from ._gzip import compress
 
 _PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 _DATA, _HEADERS, _RST_STREAM, _SETTINGS, _PING, _GOAWAY, _WINDOW_UPDATE, _CONTINUATION = 0, 1, 3, 4, 6, 7, 8, 9
@@ -30,7 +30,6 @@ _SETTING = struct.Struct(">HI")
 # Of a gRPC message: whether it is compressed, and its length.
 _PREFIX = struct.Struct(">BI")
 # A status of gRPC.
-_UNIMPLEMENTED = 12
 # For a response that is not gRPC, as "HTTP to gRPC Status Code Mapping" specifies. All others are UNKNOWN.
 _STATUS_OF_HTTP = {"400": 13, "401": 16, "403": 7, "404": 12, "429": 14, "502": 14, "503": 14, "504": 14}
 _UNKNOWN = 2
@@ -173,8 +172,6 @@ class Call:
         if "grpc-status" in headers:
             status = int(headers["grpc-status"])
             error = self._events.error_of(status, unquote(headers.get("grpc-message", ""))) if status else None
-            if status == _UNIMPLEMENTED and self._connection.gzip:
-                error = refusal_of_gzip(self._connection.address, headers.get("grpc-accept-encoding")) or error
             self.end(error, reset=not self._finishing)
         elif (http := headers.get(":status", "200")) != "200" and not http.startswith("1"):
             self.end(error_of_status(_STATUS_OF_HTTP.get(http, _UNKNOWN),

@@ -14,7 +14,8 @@ _EXTENSION_MAX = 86_400
 
 class Job(Message):
     """A message of a consumer group. Any thread may use it."""
-    __slots__ = ("tries", "_receipt", "_deadline", "_group_deadline", "_extended", "_on_extended", "_sent", "_voided")
+    __slots__ = ("_attempt", "_receipt", "_deadline", "_group_deadline", "_extended", "_on_extended", "_sent",
+                 "_voided")
 
     def __init__(self, delivery: Fields, deadline: float, group_deadline: float,
                  on_extended: Callable[["Job"], None]) -> None:
@@ -24,8 +25,7 @@ class Job(Message):
         super().__init__(fields.text(wire.Message.topic), fields.data(wire.Message.payload), encoded)
         if delivery.has(field.epoch):
             self.position = Position(delivery.id(field.epoch), delivery.number(field.offset))
-        self.tries = delivery.number(field.tries)
-        """An older spelling of `attempt`."""
+        self._attempt = delivery.number(field.tries)
         self._receipt = delivery.number(field.id)
         self._deadline, self._group_deadline = deadline, group_deadline
         self._extended, self._on_extended = False, on_extended
@@ -34,7 +34,7 @@ class Job(Message):
     @property
     def attempt(self) -> int:
         """The delivery attempt, starting at 1."""
-        return self.tries
+        return self._attempt
 
     @property
     def expired(self) -> bool:

@@ -24,7 +24,6 @@ class Membership:
                  prefetch: int | None = None,
                  deadline: Duration | None = None,
                  max_attempts: int | None = None,
-                 tries: int | None = None,
                  backoff: Duration | None = None,
                  dead_letter: str | None = None,
                  order_by_key: bool | None = None,
@@ -40,9 +39,6 @@ class Membership:
             raise InvalidOption(f"order_by_key: must be True or False, not {order_by_key!r}")
         if dead_letter is not None:
             check_topic(dead_letter)
-        if max_attempts is not None and tries is not None:
-            raise InvalidOption("max_attempts: tries is an older spelling of it, so give only one")
-        spelling, attempts = ("max_attempts", max_attempts) if tries is None else ("tries", tries)
         check_handler(handler)
         check_callbacks(on_gap=on_gap, on_end=on_end)
         self.group, self.filter, self.timeout = group, filter, timeout
@@ -53,7 +49,7 @@ class Membership:
         field = wire.GroupSettings
         self._settings = {
             field.deadline_ms: None if deadline is None else milliseconds_of("deadline", deadline),
-            field.tries: None if attempts is None else check_integer(spelling, attempts, 0, 2**32 - 1),
+            field.tries: None if max_attempts is None else check_integer("max_attempts", max_attempts, 0, 2**32 - 1),
             field.backoff_ms: None if backoff is None else milliseconds_of("backoff", backoff, zero=True),
             field.dead_letter: dead_letter,
             field.order_by_key: order_by_key,

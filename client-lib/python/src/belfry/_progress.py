@@ -3,7 +3,7 @@
 continue after a break; what it has handled says where another process may continue. A checkpoint counts for the
 first at once, and for the second when the handler reaches it."""
 from . import _wire as wire
-from ._errors import BelfryError, too_old_for, with_keys_advice
+from ._errors import BelfryError, with_keys_advice
 from ._events import Attached, Checkpoint, Complete, Gap, Queued, TopicGap
 from ._message import Message
 from ._positions import NO_EPOCH, Position, Positions
@@ -88,8 +88,6 @@ class ReplayProgress:
 
     def explain(self, refusal: BelfryError, topic: str) -> BelfryError:
         """The error to report if the broker rejects the start position."""
-        if refusal.code == "BAD_START" and self._start.kind == wire.Start.last_matching:
-            return too_old_for("LastMatching")
         return with_keys_advice(refusal, topic) if self._state else refusal
 
     def handled(self) -> Positions:

@@ -120,8 +120,8 @@ def _check_key(idempotency_key: object) -> bytes:
 _TAILS = [tail_of(ack) for ack in range(len(ACKS))]
 
 
-# The ack, the timeout, whether failures are reported as notices, and whether the messages have idempotency keys.
-_Kind = tuple[int, float, bool, bool]
+# The ack, the timeout, and whether failures are reported as notices.
+_Kind = tuple[int, float, bool]
 
 
 class _Batch:
@@ -197,8 +197,6 @@ class Publishes:
                  problem: Callable[[], BelfryError | None]) -> None:
         """`wake`: there is something to send. `problem`: why there is no connection."""
         self.payload_max = 64 << 20
-        self.takes_idempotency_keys = False
-        """False: the broker would ignore them."""
         self.in_flight: deque[_Batch] = deque()
         self._bytes_max = bytes_max
         self._wake = wake
@@ -229,9 +227,9 @@ class Publishes:
 
     def add(self, topic: str, payload: bytes, ack: int = ACCEPTED, tail: bytes | None = None,
             timeout: float = TIMEOUT, reported: bool = False, hidden: bool = False,
-            exempt: bool = False, is_request: bool = False, keyed: bool = False) -> "asyncio.Future[Published]":
+            exempt: bool = False, is_request: bool = False) -> "asyncio.Future[Published]":
         """Raises what is wrong at once. `reported`: a later failure is a notice. `hidden`: a topic of the library.
-        `exempt`: a small message that is taken even if the buffer is full. `keyed`: `tail` has an idempotency key."""
+        `exempt`: a small message that is taken even if the buffer is full."""
         try:
             head = self._heads[topic]
         except (KeyError, TypeError):
@@ -239,7 +237,7 @@ class Publishes:
         if len(payload) > self.payload_max or self._bytes > self._bytes_max and not exempt or self._closed is not None:
             raise self._refusal(len(payload))
         batch = self._gathering
-        kind = ack, timeout, reported, keyed
+        kind = ack, timeout, reported
         message = b"".join((head, varint(len(payload)), payload, tail or _TAILS[ack]))
         result: asyncio.Future[Published] = self._loop.create_future()
         if topic in self._retries.topics and not is_request:
@@ -320,14 +318,10 @@ class Publishes:
                 return None
             batch = self._waiting.popleft()
             messages = batch.body if batch.stamp is None else batch.stamp()
-            if messages is None:
-                why = BelfryError("TIMEOUT", "the request ended before it was sent")
-            elif batch.kind[3] and not self.takes_idempotency_keys:
-                why = BelfryError("UNSUPPORTED", "the broker does not support idempotency keys", advise=True)
-            else:
+            if messages is not None:
                 break
             self._forget(batch)
-            self._give_up(batch, why, sent=False)
+            self._give_up(batch, BelfryError("TIMEOUT", "the request ended before it was sent"), sent=False)
             self._finish_flushes()
         if batch.kind[0] == NONE:
             self._settle(batch, len(batch.results))

@@ -16,7 +16,7 @@ from operator import attrgetter
 from typing import Literal
 
 from . import _wire as wire
-from ._errors import BelfryError, error_from, too_old_for
+from ._errors import BelfryError, error_from
 from ._events import Attached, Checkpoint, Complete, Gap, Started, TopicGap, gap_from, merge_gaps, verdict_of
 from ._filter_index import FilterIndex
 from ._message import Message, read_messages
@@ -80,9 +80,6 @@ class Routes:
         self._unanswered: set[int] = set()
         self._draining: dict[int, Route] = {}
         self._session = 0
-        # Older brokers ignore Start.caught_up. The id of a Subscribe that finds out, on this connection.
-        self._probe: int | None = None
-        self._broker_is_old = False
 
     def add(self, subscriber: Subscriber) -> None:
         route = Route(next(self._ids), subscriber)
@@ -198,18 +195,11 @@ class Routes:
                 _refuse(route, BelfryError("RESUME_TOO_LARGE", f"{route.filter.text} has positions in too many topics, "
                                            "or too many keys, for one frame", advise=True))
                 break
-            if progress is not None and progress.awaits_caught_up and self._probe is None:
-                batch.append(self._make_probe())
             batch.append(encoded)
             route.state = "sent"
             if keys is not None:
                 keys.on_all_sent()
         return batch
-
-    def _make_probe(self) -> bytes:
-        """It is refused in any case, for lack of a filter. A broker that does not know its start says BAD_START."""
-        self._probe = next(self._ids)
-        return encode({wire.Subscribe.id: self._probe, wire.Subscribe.start: {wire.Start.last_matching: 1}})
 
     def on_session(self, resumed: bool) -> None:
         """The broker continues where the last connection ended, or knows nothing of this client."""
@@ -222,7 +212,6 @@ class Routes:
             for number in list(self._draining):
                 self._end_draining(number)
         self._unanswered.clear()
-        self._probe, self._broker_is_old = None, self._broker_is_old and resumed
         for route in list(self._by_id.values()):
             keys = route.first.keys
             # The answers to changes of its keys may be lost, or still to come. It is made again, with another lane.
@@ -247,13 +236,8 @@ class Routes:
             route = self._by_id.get(number)
             if verdict == _REMOVED:
                 self._on_removed(number)
-            elif number == self._probe:
-                self._broker_is_old = error_from(result.message(wire.SubscribeResult.error)).code == "BAD_START"
             elif route is not None and verdict != _REFUSED:
-                if self._broker_is_old and route.first.progress is not None and route.first.progress.awaits_caught_up:
-                    _refuse(route, too_old_for("`caught_up` and `on_caught_up`"))
-                else:
-                    self._confirm(route, result)
+                self._confirm(route, result)
             elif route is not None:
                 error = error_from(result.message(wire.SubscribeResult.error))
                 later = error.retryable and route.state != "confirmed"

@@ -87,9 +87,9 @@ def is_wrong_name(error: BaseException) -> bool:
 def explain(error: BaseException | None) -> str | None:
     """None if it has nothing to do with TLS."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        cure = ("connect with a name that it has" if is_wrong_name(error)
-                else "set Tls.ca to the certificate authority (CA) that signed it")
-        return f"the broker's TLS certificate is not accepted ({error.verify_message}); {cure}"
+        fix = ("connect with a name that it has" if is_wrong_name(error)
+               else "set Tls.ca to the certificate authority (CA) that signed it")
+        return f"the broker's TLS certificate is not accepted ({error.verify_message}); {fix}"
     reason = getattr(error, "reason", None) or "" if isinstance(error, ssl.SSLError) else ""
     if reason in ("WRONG_VERSION_NUMBER", "PACKET_LENGTH_TOO_LONG", "RECORD_LAYER_FAILURE"):
         return "the broker does not use TLS on this port; omit `tls`, or connect to another port"

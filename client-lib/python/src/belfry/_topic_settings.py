@@ -7,7 +7,7 @@ from typing import Literal
 from . import _wire as wire
 from ._arguments import Duration, check_choice, check_integer, milliseconds_of, size_of
 from ._connection import Connection
-from ._errors import BelfryError, InvalidOption, closed_error, too_old_for
+from ._errors import BelfryError, InvalidOption, closed_error
 from ._filter import GLOB, CheckedFilter
 from ._pool import Pool
 from ._protobuf import Record, encode
@@ -19,7 +19,7 @@ Durability = Literal["sync", "async"]
 
 _METHOD = "Admin/EnsureTopics"
 # Statuses of gRPC.
-_INVALID_ARGUMENT, _FAILED_PRECONDITION, _ABORTED, _UNIMPLEMENTED = 3, 9, 10, 12
+_INVALID_ARGUMENT, _FAILED_PRECONDITION, _ABORTED = 3, 9, 10
 
 
 def check_settings(replay: Replay | None, durability: Durability | None, retain_age: Duration | None,
@@ -52,15 +52,13 @@ class _AdminReader(Reader):
         """The Admin service fails with plain statuses."""
         if status == _INVALID_ARGUMENT:
             return InvalidOption(message)
-        if status == _UNIMPLEMENTED:
-            return too_old_for("ensure_topics()")
         if status == _FAILED_PRECONDITION:
             error = BelfryError("UNSUPPORTED", message)
-            error.cure = "correct the broker's configuration"
+            error.fix = "correct the broker's configuration"
         elif status == _ABORTED:  # The broker's advice names options of the command line.
-            cure = "ensure_topics() never deletes data, so make this change with belfry topic set"
-            error = BelfryError("CONDITION_FAILED", f"{message.split(';')[0]}; {cure}")
-            error.cure = cure
+            fix = "ensure_topics() never deletes data, so make this change with belfry topic set"
+            error = BelfryError("CONDITION_FAILED", f"{message.split(';')[0]}; {fix}")
+            error.fix = fix
         else:
             error = super().error_of(status, message)
         return error

@@ -59,8 +59,7 @@ class Values:
         return list((await self._read(topic))[0].values())
 
     async def count(self, topic: str) -> int:
-        entries, count = await self._read(topic, count=True)
-        return len(entries) if count is None else count  # An older broker sends the entries instead.
+        return (await self._read(topic, count=True))[1] or 0
 
     async def page(self, topic: str, count: int, before: Position | None, keys: list[str] | None,
                    skip_damaged: bool) -> list[Message]:

@@ -385,8 +385,6 @@ class Worker(Resource):
             return self._finish()
         if isinstance(error, PublishError):
             self._results += results  # They go with the next heartbeat.
-            if error.code == "BAD_TOPIC":
-                return self._refuse(BelfryError("UNSUPPORTED", "the broker is too old for consumer groups"))
             if error.code == "RATE_LIMITED" or is_shortage(error):
                 self._notice(error)
         if self._send_due and (error is None or self._state == "stopping"):
