@@ -55,7 +55,6 @@ constexpr Entry kEntries[] = {
      "this broker does not support the overflow policy; choose another policy or upgrade the "
      "broker",
      false},
-    // Returned by older releases that do not support `Auth`.
     {ErrorCode::kUnsupported, "UNSUPPORTED",
      "this broker does not support the frame; upgrade the broker", false},
     // See docs/use/slow-consumers.md.

@@ -17,8 +17,8 @@
 
 namespace belfry {
 
-// Of an option, its first long name: a second one is an older spelling, which works but is not
-// shown. Of a positional argument, its option_text if it has one, because a name can have no space.
+// Of an option, its long name. Of a positional argument, its option_text if it has one, because a
+// name can have no space.
 inline std::string ShownName(const CLI::Option& option) {
   if (!option.get_positional()) return "--" + option.get_lnames().front();
   return option.get_option_text().empty() ? option.get_name(true) : option.get_option_text();

@@ -161,6 +161,13 @@ Status Membership::CheckHello(const peer::v1::Hello& hello, std::string_view hea
         Shown(node_id), address, hello.min_version(), hello.max_version(), Shown(options_.node_id),
         kVersionMin, kVersionMax));
   }
+  // Releases up to 0.6 speak only version 1, and of them only 0.6 sets this flag.
+  if (hello.max_version() == 1 && !hello.self().service().moves_sessions()) {
+    return FailedPrecondition(
+        fmt::format("node {} at {} is older than 0.6, and cannot be in a cluster with node {}; "
+                    "upgrade the cluster through 0.6, or with all nodes stopped",
+                    Shown(node_id), address, Shown(options_.node_id)));
+  }
   if (hello.cluster_id() != options_.cluster_id) {
     return FailedPrecondition(fmt::format(
         "node {} at {} belongs to cluster {}, node {} to cluster {}; set the same cluster.id on "

@@ -107,7 +107,7 @@ class Membership {
 
   // The versions of peer.proto that this node speaks.
   static constexpr uint32_t kVersionMin = 1;
-  static constexpr uint32_t kVersionMax = 1;
+  static constexpr uint32_t kVersionMax = 2;
 
   // The numeric addresses that cluster.seeds stand for now; this node's own may be among them.
   // Until the first call nobody knows whether there is anyone to look for (see searching()).

@@ -326,7 +326,7 @@ void Mesh::Tick() {
   for (const auto& connection : calling_) connection->Tick(now);
   if (logs_ != nullptr) logs_->Tick(now);
   looks_.Tick(now);
-  if (options_.moves_sessions) move_sender_->Tick();
+  move_sender_->Tick();
   AskSilentLogs(now);
   ForgetGone();
   Dial();
@@ -405,7 +405,8 @@ peer::v1::ControlFrame Mesh::ServiceNews() const {
 void Mesh::SetService(peer::v1::Service service) {
   service.set_logs(ready_);
   service.set_looks(answer_look_ != nullptr);
-  service.set_moves_sessions(options_.moves_sessions && service.looks());
+  // Only nodes of 0.6 read these four.
+  service.set_moves_sessions(service.looks());
   service.set_values(true);
   service.set_glob_rules(true);
   service.set_socket_counts(true);
@@ -466,16 +467,13 @@ std::vector<PeerStatus> Mesh::Peers() const {
     status.drained = member.service.drained();
     status.takes_clients = member.service.clients();
     status.can_relay = member.service.relays();
-    if (member.service.has_relay_state()) {
-      const peer::v1::RelayState& relay = member.service.relay_state();
-      status.relay = RelayState{relay.chosen(), relay.working(), relay.upstream_away()};
-    }
+    const peer::v1::RelayState& relay = member.service.relay_state();
+    status.relay = {relay.chosen(), relay.working(), relay.upstream_away()};
     const auto peer = peers_.find(node_id);
     if (peer == peers_.end()) continue;
     peer->second->sending.FillStatus(status);
     status.compressed = peer->second->compressed;
     status.answers_looks = status.sending == LinkState::kUp && member.service.looks();
-    status.counts_sockets = member.service.socket_counts();
     status.interest = node_.interest.FiltersOf(peer->second->destination);
     peer->second->receiving.FillStatus(status, now);
     if (status.up()) status.clock_ahead = peer->second->clock.ahead();

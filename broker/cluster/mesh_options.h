@@ -30,8 +30,6 @@ struct MeshOptions {
   std::string region{};
   std::string zone{};
   bool trunks = true;
-  // False only in simulations, for a node of release 0.5.
-  bool moves_sessions = true;
 };
 
 }  // namespace belfry::cluster

@@ -121,12 +121,7 @@ void MoveSender::Prepare(const std::vector<std::vector<core::SessionImage>>& ima
   }
   const std::optional<Mesh::Roster> roster = mesh_.roster();
   if (!roster) return Abort(Answers::kSomeRefuse);
-  for (const Member* const peer : roster->peers) {
-    if (!peer->service.moves_sessions()) {
-      return EndWave([](auto& moves) { moves.FailWave(MoveResult::kOldNode); });
-    }
-    wave_->peers.push_back(peer->node_id);
-  }
+  for (const Member* const peer : roster->peers) wave_->peers.push_back(peer->node_id);
   // Release failed moves first: the end of a session's previous attempt must not overtake this
   // attempt, which can have the same cut number.
   Release();
@@ -274,7 +269,7 @@ void MoveSender::Send(std::vector<core::EndedMove> moves) {
   // no target.
   const auto& members = mesh_.membership().members();
   const auto can_count = [](const Member& member) {
-    return member.connected() && !member.left && member.service.moves_sessions();
+    return member.connected() && !member.left && member.service.looks();
   };
   const auto any = std::ranges::find_if(members, [&](auto& one) { return can_count(one.second); });
   QuestionsByNode questions(Step::STEP_RELEASE);

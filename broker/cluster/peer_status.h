@@ -69,12 +69,9 @@ struct PeerStatus {
   bool takes_clients = true;
   // It may relay what redis.upstream publishes.
   bool can_relay = false;
-  // None: it cannot relay, or is of a release up to 0.4.
-  std::optional<RelayState> relay{};
-  // It can be asked for its topics and sessions: it is up, and no older version.
+  RelayState relay{};
+  // It can be asked for its topics and sessions.
   bool answers_looks = false;
-  // As Service.socket_counts.
-  bool counts_sockets = false;
 
   // Our connection to it.
   LinkState sending = LinkState::kDown;

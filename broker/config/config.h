@@ -259,7 +259,7 @@ struct GrantsConfig {
   bool operator==(const GrantsConfig&) const = default;
 };
 
-// One [[groups]] table: rights that several users have.
+// One [[roles]] table: rights that several users have.
 struct GroupConfig {
   std::string name{};
   GrantsConfig grants{};

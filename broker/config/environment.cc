@@ -23,13 +23,13 @@ constexpr std::string_view kDigits = "0123456789";
 void FindSetting(Variable& variable) {
   std::vector<std::string> parts =
       absl::StrSplit(absl::AsciiStrToLower(variable.name.substr(kVariablePrefix.size())), "__");
-  const TableList* const list = FindTableList(CurrentSpelling(parts.front()));
+  const TableList* const list = FindTableList(parts.front());
   if (list != nullptr && parts.size() > 2 && absl::SimpleAtoi(parts[1], &variable.element)) {
     variable.list = list;
     parts.erase(parts.begin() + 1);
     parts.front() = list->name;
   }
-  variable.key_name = CurrentSpelling(absl::StrJoin(parts, "."));
+  variable.key_name = absl::StrJoin(parts, ".");
   variable.key =
       variable.list == nullptr ? FindKey(variable.key_name) : FindKey(*list, variable.key_name);
 }
@@ -60,10 +60,7 @@ std::string VariableWithLetters(std::string_view letters) {
   for (const TableList& list : TableLists()) {
     like.list = &list;
     for (const Key& key : list.keys) {
-      if (WithoutUnderscores(key.name) == unnumbered ||
-          WithoutUnderscores(OlderSpelling(key.name)) == unnumbered) {
-        return VariableOf(key.name, like);
-      }
+      if (WithoutUnderscores(key.name) == unnumbered) return VariableOf(key.name, like);
     }
   }
   return "";
@@ -115,6 +112,20 @@ std::vector<Variable> SettingsIn(std::span<const std::string> environment) {
     return std::tuple(one.list == nullptr ? "" : one.list->name, one.element, one.name);
   });
   return variables;
+}
+
+Status RefuseRenamedVariables(std::span<const std::string> environment) {
+  for (const std::string& entry : environment) {
+    if (!entry.starts_with(kVariablePrefix) || !SettingsIn({&entry, 1}).empty()) continue;
+    const std::string name = entry.substr(0, entry.find('='));
+    const std::string now =
+        absl::StrReplaceAll(absl::AsciiStrToUpper(name), {{"_GROUPS", "_ROLES"}});
+    const std::string renamed = now + "=";
+    if (now.contains("_ROLES") && !SettingsIn({&renamed, 1}).empty()) {
+      return InvalidArgument(fmt::format("{} is now called {}", name, now));
+    }
+  }
+  return {};
 }
 
 std::vector<std::string> UnknownVariables(std::span<const std::string> environment) {

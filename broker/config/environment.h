@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "broker/config/key_table.h"
+#include "common/status.h"
 
 namespace belfry::config {
 
@@ -33,6 +34,8 @@ struct Variable {
 // The variables that name a setting. Those of each table of a list stand together, in the order of
 // the tables.
 std::vector<Variable> SettingsIn(std::span<const std::string> environment);
+// Fails if a variable has a setting's former name: ignoring it would change permissions.
+Status RefuseRenamedVariables(std::span<const std::string> environment);
 // A warning for each variable that looks like a setting and names none. Those that Kubernetes sets,
 // as BELFRYD_PORT, get none.
 std::vector<std::string> UnknownVariables(std::span<const std::string> environment);

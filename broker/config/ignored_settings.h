@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Finds values that are allowed, but cannot take effect beside the rest of the configuration.
-// Released versions start with them, so they are warnings and not errors.
+// Version 0.6 starts with them, so they are warnings and not errors.
 //
 // Threads: pure function.
 #pragma once

@@ -549,13 +549,6 @@ std::vector<TableList> MakeTableLists() {
       ListOf<&Config::webhooks>("webhooks", kWebhookKeys)};
 }
 
-struct Spellings {
-  std::string_view current;
-  std::string_view older;
-};
-constexpr Spellings kSpellings[] = {
-    {"roles", "groups"}, {"users.roles", "users.groups"}, {"issuers.roles", "issuers.groups"}};
-
 std::string_view LastSegment(std::string_view name) { return name.substr(name.rfind('.') + 1); }
 
 // A right word in the wrong table, or in none, is nearer than any misspelling of three letters.
@@ -605,16 +598,6 @@ const TableList* FindTableList(std::string_view name) {
     if (list.name == name) return &list;
   }
   return nullptr;
-}
-
-std::string_view CurrentSpelling(std::string_view name) {
-  const auto found = std::ranges::find(kSpellings, name, &Spellings::older);
-  return found == std::end(kSpellings) ? name : found->current;
-}
-
-std::string_view OlderSpelling(std::string_view name) {
-  const auto found = std::ranges::find(kSpellings, name, &Spellings::current);
-  return found == std::end(kSpellings) ? name : found->older;
 }
 
 bool IsTable(std::string_view name) {

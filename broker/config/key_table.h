@@ -88,11 +88,6 @@ const Key* FindKey(std::string_view name);
 const Key* FindKey(const TableList& list, std::string_view name);
 const TableList* FindTableList(std::string_view name);
 
-// A list or a key may have an older spelling, as [[groups]] for [[roles]], which files may use too.
-// Any other name is returned as it is.
-std::string_view CurrentSpelling(std::string_view name);
-std::string_view OlderSpelling(std::string_view name);
-
 // True if `name` is a table that holds keys, as "limits" or "security.tls".
 bool IsTable(std::string_view name);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Rules within and between the tables of lists: [[topics]], [[users]], [[groups]].
+// Rules within and between the tables of lists: [[topics]], [[users]], [[roles]].
 //
 // Threads: Immutable function. How it fails: INVALID_ARGUMENT "FILE:LINE: what is wrong".
 #pragma once

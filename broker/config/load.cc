@@ -92,13 +92,17 @@ StatusOr<std::string> ReadFile(const std::string& path) {
 bool IsPem(std::string_view text) { return text.find("-----BEGIN ") != std::string_view::npos; }
 
 Status UnknownKey(const std::string& where, std::string_view name, std::string_view nearest) {
+  if (name == "groups") return InvalidArgument(where + ": [[groups]] is now called [[roles]]");
+  if (name == "users.groups" || name == "issuers.groups") {
+    return InvalidArgument(where + ": the key groups is now called roles");
+  }
   return InvalidArgument(fmt::format("{}: unknown key {}; the nearest known key is {}", where,
                                      Quoted(WithoutSecrets(name), kShownBytesMax), nearest));
 }
 
 // "topics", "topics.match" and "topics[0].match" are of the list [[topics]].
 const TableList* ListOf(std::string_view name) {
-  return FindTableList(CurrentSpelling(name.substr(0, name.find_first_of(".["))));
+  return FindTableList(name.substr(0, name.find_first_of(".[")));
 }
 
 std::string ShownText(std::string_view text) {
@@ -163,19 +167,6 @@ Status Apply(const TomlEntry& entry, const std::string& file, Config& config) {
       fmt::format("{}: {} is a table; write [{}] and its keys below", where, entry.key, entry.key));
 }
 
-// TOML refuses a key that is set twice, but not one that is set in both its spellings.
-Status CheckOneSpelling(const std::vector<TomlEntry>& entries, const std::string& file) {
-  std::set<std::pair<std::string_view, size_t>> seen;
-  for (const TomlEntry& entry : entries) {
-    const std::string_view older = OlderSpelling(entry.key);
-    if (older == entry.key || !entry.element || entry.is_table) continue;
-    if (seen.emplace(entry.key, *entry.element).second) continue;
-    return InvalidArgument(fmt::format("{}:{}: {} is the older spelling of {}; set only one", file,
-                                       entry.line, older, entry.key));
-  }
-  return {};
-}
-
 // A value of --set or of a variable.
 Literal UntypedLiteral(const Key& key, std::string_view text) {
   text = Trimmed(text);
@@ -203,6 +194,7 @@ Status ApplySet(std::string_view set, Config& config) {
 
 Status ApplyEnvironment(std::span<const std::string> environment, Config& config,
                         ElementPlaces& places) {
+  if (Status status = RefuseRenamedVariables(environment); !status.ok()) return status;
   std::pair<const TableList*, uint64_t> table;
   for (const Variable& variable : SettingsIn(environment)) {
     const std::pair own(variable.list, variable.element);
@@ -253,7 +245,6 @@ StatusOr<Config> LoadText(std::string_view text, const std::string& file,
   }
   StatusOr<std::vector<TomlEntry>> entries = ParseTomlEntries(text, file);
   if (!entries.ok()) return entries.status();
-  if (Status status = CheckOneSpelling(*entries, file); !status.ok()) return status;
   ElementPlaces places{file, {}};
   for (const TomlEntry& entry : *entries) {
     if (Status status = Apply(entry, file, config); !status.ok()) return status;

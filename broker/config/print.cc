@@ -11,10 +11,8 @@
 namespace belfry::config {
 namespace {
 
-// Programs read the output, so it keeps the older spellings.
 std::string LineOf(const Config& config, const Key& key) {
-  const std::string_view name = OlderSpelling(key.name);
-  return fmt::format("{} = {}\n", name.substr(name.rfind('.') + 1), ValueText(config, key));
+  return fmt::format("{} = {}\n", key.name.substr(key.name.rfind('.') + 1), ValueText(config, key));
 }
 
 }  // namespace
@@ -34,7 +32,7 @@ std::string Print(const Config& config) {
     for (size_t element = 0; element < list.size(config); ++element) {
       Config one;
       list.copy_one(config, element, one);
-      text += fmt::format("\n[[{}]]\n", OlderSpelling(list.name));
+      text += fmt::format("\n[[{}]]\n", list.name);
       for (const Key& key : list.keys) text += LineOf(one, key);
     }
   }

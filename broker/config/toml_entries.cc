@@ -78,7 +78,7 @@ void CollectElements(const std::string& name, const toml::array& list,
 void Collect(const toml::table& table, const std::string& prefix, std::optional<size_t> element,
              std::vector<TomlEntry>& out) {
   for (const auto& [name, node] : table) {
-    const std::string key(CurrentSpelling(prefix + KeyPart(name.str())));
+    const std::string key = prefix + KeyPart(name.str());
     if (FindTableList(key) != nullptr && node.is_array_of_tables()) {
       CollectElements(key, *node.as_array(), out);
       continue;

@@ -397,17 +397,9 @@ groups::GroupTopicRules::Sources Application::SourcesOfOwnTopics() {
 }
 
 frontend::pusher::Service::Sources Application::SourcesOfPusher() {
-  const auto is_older = [](const cluster::PeerStatus& peer) {
-    return peer.receiving == cluster::LinkState::kUp && !peer.counts_sockets;
-  };
   return {.ask_counts =
               [this](std::function<void()> done) {
                 return cluster_ != nullptr && cluster_->AskCounts(std::move(done));
-              },
-          .has_older_nodes =
-              [this, is_older] {
-                return cluster_ != nullptr &&
-                       std::ranges::any_of(cluster_->view()->peers, is_older);
               },
           .own_topics = [this] { return SourcesOfOwnTopics(); }};
 }

@@ -122,6 +122,7 @@ void AddClusterMetrics(observability::MetricsPage& page, const ClusterHost& host
       [&host] {
         std::vector<observability::MetricSample> samples;
         for (size_t i = 0; i < core::kMoveCauses.size(); ++i) {
+          if (core::kMoveCauses.at(i).empty()) continue;
           samples.push_back({{{"result", i == 0 ? "whole" : "gap"},
                               {"cause", std::string(core::kMoveCauses.at(i))}},
                              static_cast<double>(host.moves().results.at(i))});

@@ -83,9 +83,6 @@ void GroupRecovery::Take(const std::string& node_id, const peer::v1::LookAnswer*
   if (answer == nullptr) {
     run_->problem = Unavailable(
         fmt::format("node {} is connected but does not respond; wait for it, or stop it", node_id));
-  } else if (!answer->has_remains()) {
-    run_->problem = FailedPrecondition(fmt::format(
-        "node {} runs an earlier release, which does not support recovery; upgrade it", node_id));
   } else if (answer->remains().replica_id() != 0) {
     run_->remains[node_id] = answer->remains();
     run_->seen.insert(node_id);

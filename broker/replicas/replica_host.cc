@@ -406,13 +406,6 @@ void ReplicaHost::Ask(uint32_t place, const peer::v1::LookLeaving& question, con
     FillService(own);
     const std::string leader = LeaderOf(place, mesh_->membership(), own);
     if (leader.empty()) return done(nullptr);
-    const auto& members = mesh_->membership().members();
-    const auto member = members.find(leader);
-    // The leader runs an older release, whose shards give no logs away.
-    if (member != members.end() && member->second.service.arrivals() == 0) {
-      const peer::v1::LeavingLogs nothing;
-      return done(&nothing);
-    }
     AskNode(leader, question, done);
   });
 }

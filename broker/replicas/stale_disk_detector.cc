@@ -24,7 +24,7 @@ std::string StaleDiskDetector::text() const {
 
 bool StaleDiskDetector::Meet(const cluster::Member& node) {
   const peer::v1::Service& service = node.service;
-  // Older releases announce no mark.
+  // A node without replicas announces no mark.
   if (service.replica_began() == 0) return true;
   Mark& last = marks_[service.replica_id()];
   if (last.life != node.incarnation && service.replica_began() <= last.mark) {

@@ -457,7 +457,6 @@ inline constexpr char kClusterCopiesHelp[] =
     "\n"
     "Example:\n"
     "  belfry cluster replicas 3";
-inline constexpr char kClusterConfirmHelp[] = "Example:\n  belfry cluster confirm-format";
 inline constexpr char kClusterRecoverHelp[] =
     "When a majority of a topic's replicas are lost, the topic loses quorum and rejects\n"
     "publishes. This command restarts the topic from the most recent surviving replica.\n"

@@ -243,7 +243,7 @@ groups:
         annotations:
           summary: "Consumer group {{ $labels.group }} has new dead letters"
           description: docs/operate/alerts.md#belfrygroupdeadletters
-      # The time of the last loss also changes when the count of gaps does not. Nodes before 0.5.0 have only the count.
+      # The time of the last loss also changes when the count of gaps does not.
       - alert: BelfryGroupLosesMessages
         expr: >-
           (max_over_time(belfry_group_last_loss_timestamp_seconds[1h]) > 0

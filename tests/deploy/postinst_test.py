@@ -56,7 +56,7 @@ class UpgradeCase(unittest.TestCase):
         script = (ROOT / "deploy/debian/postinst").read_text().replace("/run/systemd/system", str(self.folder))
         for file, text in ("postinst", script), ("clock", "0"), ("restarted", ""), ("on_sleep", on_sleep):
             (self.folder / file).write_text(text)
-        done = subprocess.run(["sh", "postinst", "configure", "0.5.0"], cwd=self.folder, capture_output=True, text=True,
+        done = subprocess.run(["sh", "postinst", "configure", "0.6.0"], cwd=self.folder, capture_output=True, text=True,
                               env={"PATH": f"{self.folder}:{BIN}:/usr/bin:/bin"}, timeout=PATIENCE, check=False)
         self.assertEqual(done.returncode, 0, done)
         self.said = done.stderr
@@ -65,6 +65,11 @@ class UpgradeCase(unittest.TestCase):
 
 
 class ByStatus(UpgradeCase):
+    def setUp(self):
+        super().setUp()
+        (self.folder / "belfryd").write_text("#!/bin/sh\n")
+        (self.folder / "belfryd").chmod(0o755)
+
     def test_only_complete_clusters_are_restarted(self):
         for name, status in ("belfry", DOWN), ("a", DOWN), ("x", UP), ("y", UP):
             self.unit(name, status)
@@ -105,7 +110,7 @@ class ByStatus(UpgradeCase):
 
 
 class ByAsking(UpgradeCase):
-    """Real brokers, with the status of 0.5, which does not mention the cluster."""
+    """Real brokers, with a status that does not mention the cluster."""
 
     def start(self, name, config, *sets, is_local=True):
         """Its settings are in a file, in arguments and in a variable, as a drop-in may have them."""
@@ -150,6 +155,14 @@ class ByAsking(UpgradeCase):
         self.spares_a_cluster_without_c('[security.tls]\ncert = "cert"\nkey = "key"\nclient_ca = "cert"\n',
                                         "no link to node c", kill=True)
 
+    def test_a_healthy_broker_whose_configuration_is_refused_keeps_running(self):
+        for name in "good", "old":
+            self.unit(name, UP, self.start(name, "", is_local=False).pid)
+        (self.folder / "old.toml").write_text('[[groups]]\nname = "gateways"\n')
+        self.assertEqual(self.upgrade(), ["good"])
+        self.assertRegex(self.said, r"belfry@old.service still runs the old version: the new version refuses .*"
+                                    r"\[\[groups]] is now called \[\[roles]]")
+
     def test_unknown_is_not_healthy(self):
         seed = f"127.0.0.1:{self.stage.hold_port()}"
         self.start("a", f'{self.users()}[cluster]\nseeds = ["{seed}"]\n', f"listen.peer={seed}", "listen.http=")
@@ -158,7 +171,7 @@ class ByAsking(UpgradeCase):
         (self.folder / "edited.toml").write_text("nonsense\n")
         self.assertEqual(self.upgrade(), ["single"])
         self.assertIn("belfry@a.service still runs the old version: the state of its cluster is unknown", self.said)
-        self.assertIn("belfry@edited.service still runs the old version: the new version cannot read", self.said)
+        self.assertIn("belfry@edited.service still runs the old version: the new version refuses", self.said)
 
 
 if __name__ == "__main__":

@@ -265,7 +265,7 @@ class ClusterBackup(ClusterCase):
             shutil.rmtree(self.stage.folder / name)
         self.restore("a")
         a, b, _ = self.start_cluster(nodes="a")
-        for words in (("add", "b"), ("add", "c"), ("confirm-format",)):
+        for words in (("add", "b"), ("add", "c"), ("replicas", "3")):
             self.ok("cluster", *words, "--server", a.server)
         (shown,) = self.of(b, "topic", "show", "copied.1")
         self.assertEqual(shown["replicas"], 3)

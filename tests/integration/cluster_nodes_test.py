@@ -330,11 +330,11 @@ class ClusterNodes(ClusterCase):
         nodes = self.town("abc", nodes="a")
         for topic in TOPICS:
             self.publish(nodes["b"], topic, "old")
-        refused = self.fails(1, "cluster", "confirm-format", "--server", nodes["a"].server)
+        refused = self.fails(1, "cluster", "replicas", "3", "--server", nodes["a"].server)
         self.assertIn("3 replicas need as many nodes, but only 1 stores replay topics", refused)
         for name in "bc":
             self.ok("cluster", "add", name, "--server", nodes["a"].server)
-        self.ok("cluster", "confirm-format", "--server", nodes["b"].server)
+        self.ok("cluster", "replicas", "3", "--server", nodes["b"].server)
         self.assertEqual(self.of(nodes["c"], "topic", "show", TOPICS[0])[0]["replicas"], 3)
         self.await_copies(nodes["a"], a=16, b=16, c=16)
         self.end(nodes, "a")

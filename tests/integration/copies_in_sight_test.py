@@ -28,7 +28,7 @@ class CopiesInSight(ClusterCase):
         self.ports = {name: {key: self.stage.hold_port() for key in ("grpc", "peer", "http")} for name in "abc"}
         self.nodes = {name: self.start_keeper(name) for name in "abc"}
         for node in self.nodes.values():
-            self.ok("wait", "--copies", "--timeout", "60s", "--server", node.server)
+            self.ok("wait", "--replicas", "--timeout", "60s", "--server", node.server)
         for topic in TOPICS:
             self.ok("pub", topic, "x", "--ack", "stored", "--server", self.nodes["a"].server)
 
@@ -85,7 +85,7 @@ class CopiesInSight(ClusterCase):
         self.stage.end(self.nodes["c"].process)
         c = self.start_keeper("c", f"node.runtime_dir={self.broken_runtime_dir()}")
         eventually("it has its replicas", lambda: self.page(c, "readyz")[0] == 200 and self.belfry(
-            "wait", "--copies", "--server", self.nodes["a"].server).returncode == 0)
+            "wait", "--replicas", "--server", self.nodes["a"].server).returncode == 0)
         for path in ("readyz?copies", "readyz?copies=first"):
             status, text = self.page(c, path)
             self.assertEqual(status, 503, text)
@@ -109,12 +109,12 @@ class CopiesInSight(ClusterCase):
         self.nodes["c"].process.wait()
         server = self.nodes["a"].server
         eventually("they are missed", lambda: "node c has replicas that are not in sync" in self.belfry(
-            "wait", "--copies", "--timeout", "1s", "--server", server).stderr.decode())
+            "wait", "--replicas", "--timeout", "1s", "--server", server).stderr.decode())
         self.await_ready(server)
         # It has its own.
         self.assertEqual(self.page(self.nodes["a"], "readyz?copies")[0], 200)
         self.nodes["c"] = self.start_keeper("c")
-        self.ok("wait", "--copies", "--timeout", "60s", "--server", server)
+        self.ok("wait", "--replicas", "--timeout", "60s", "--server", server)
 
     def test_upgrades_wait_for_the_copies_of_a_new_disk(self):
         self.ok("pub", "log.0", "--lines", "--ack", "stored", "--server", self.nodes["a"].server,

@@ -162,7 +162,7 @@ class Founding(ClusterCase):
             self.await_ready(node.server)
             self.assertEqual(self.payloads(node, "log.1"), ["old"])
         self.ok("cluster", "add", "b", "c", "--server", nodes["a"].server)
-        self.assertIn("three replicas", self.ok("cluster", "copies", "3", "--server", nodes["b"].server))
+        self.assertIn("three replicas", self.ok("cluster", "replicas", "3", "--server", nodes["b"].server))
         (shown,) = self.of(nodes["c"], "topic", "show", "log.1")
         self.assertEqual(shown["replicas"], 3)
         self.assertTrue(self.stored(nodes["c"], "log.1", "new", "replicated"))
@@ -181,7 +181,7 @@ class Founding(ClusterCase):
         (shown,) = self.of(nodes["b"], "topic", "show", "log.1")
         self.assertIn(shown["owner"], "ab")
         self.assertIn("5 replicas need as many nodes",
-                      self.fails(1, "cluster", "copies", "5", "--server", nodes["a"].server))
+                      self.fails(1, "cluster", "replicas", "5", "--server", nodes["a"].server))
 
     def test_nodes_of_two_clusters_refuse_each_other(self) -> None:
         alone = self.begin("d")

@@ -108,7 +108,7 @@ class Groups(GroupCase):
 
     def test_a_backup_has_the_groups(self):
         self.publish("a", "b")
-        self.ok("group", "set", "billing", "--filter", "orders.>", "--tries", "7")
+        self.ok("group", "set", "billing", "--filter", "orders.>", "--max-attempts", "7")
         self.ok("backup", self.stage.folder / "backup")
         self.assertEqual(self.stage.end(self.broker), 0)
         shutil.rmtree(self.stage.folder / "belfry-data")
@@ -181,7 +181,7 @@ class Groups(GroupCase):
 
     def test_pull_and_acknowledge(self):
         self.assertEqual(self.pull(), [])
-        self.ok("group", "set", "billing", "--backoff", "0", "--tries", "2")
+        self.ok("group", "set", "billing", "--backoff", "0", "--max-attempts", "2")
         self.publish("a", "b", "c")
         first = self.pull(more="limit=2&wait=60s")
         self.assertEqual([(each["payload"], each["tries"]) for each in first], [("a", 1), ("b", 1)][:len(first)])
@@ -202,7 +202,7 @@ class Groups(GroupCase):
         self.assertEqual([self.pull(more="wait=60s")[0]["tries"] for _ in range(2)], [1, 2])
 
     def test_mistakes_name_their_cause(self):
-        self.assertIn("add --filter", self.fails(1, "group", "set", "billing", "--tries", "3"))
+        self.assertIn("add --filter", self.fails(1, "group", "set", "billing", "--max-attempts", "3"))
         self.ok("group", "set", "billing", "--filter", "orders.>")
         self.assertIn(b"consumes orders.>, not orders.eu", self.belfry("sub", "orders.eu", "--group", "billing").stderr)
         self.assertIn("100ms to 1d", self.fails(1, "group", "set", "billing", "--deadline", "5ms"))

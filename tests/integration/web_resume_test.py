@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """A page that reconnects with the id of any event has every message, or a gap: on /subscribe and on the Mercure hub."""
-import base64
 import datetime
 import http.client
 import json
@@ -12,7 +11,6 @@ import urllib.parse
 from command_case import CommandCase
 from logins import bearer, login_of, table, users
 from processes import PATIENCE, eventually
-from python_grpc_smoke import broker_pb2
 
 HUB = "/.well-known/mercure"
 SUBSCRIBE = "/subscribe"
@@ -584,41 +582,11 @@ class ManyTopics(OneNode):
         self.check(SUBSCRIBE, [f"log.{number}.{'x' * 200}" for number in range(20)], ["log.>"])
 
 
-class ReleasedIds(OneNode):
-    """Pages stay open while a node is upgraded from 0.3."""
-
-    @staticmethod
-    def released_id(*subscriptions):
-        """Each subscription: {topic: the id of its last message}; a literal one leaves its topic out."""
-        batch = broker_pb2.SubscribeBatch()
-        for positions in subscriptions:
-            resume = batch.subscriptions.add().start.resume
-            resume.others_from_earliest = True
-            for topic, message in positions.items():
-                epoch, offset = message.split("-")
-                resume.topics.add(topic=topic, next=broker_pb2.Position(epoch=int(epoch, 16), offset=int(offset) + 1))
-        return base64.urlsafe_b64encode(batch.SerializeToString()).decode().rstrip("=")
-
-    def test_positions(self):
-        self.start()
-        topics = ["log.a", "log.more.b", "log.more.c"]
-        a, b = self.publish("seen", topics[:2])
-        self.publish("missed", topics)
-        last_id = self.released_id({"": a}, {"log.more.b": b})
-        target = address(SUBSCRIBE, ["log.a", "log.more.*"], **{"from": "earliest"})
-        renewed = self.id_after(target, last_id=last_id)
-        pages = [self.open(target, each) for each in (last_id, renewed)]
-        self.publish("end", topics)
-        for page in pages:
-            self.assertCountEqual(page.read(texts_of("end", topics)), texts_of("missed", topics))
-            self.assertEqual(page.gaps, [])
-
-    def test_begin_and_live(self):
+class LiveId(OneNode):
+    def test_it_gives_a_gap(self):
         self.start()
         topics = ["log.a", "log.b"]
         self.publish("old", topics)
-        page = self.open(address(SUBSCRIBE, topics, **{"from": "earliest"}), "begin")
-        self.assert_gets(page, topics, texts_of("old", topics))
         page = self.open(address(SUBSCRIBE, topics), "live")
         self.assertEqual((self.rest(page, topics), [gap["cause"] for gap in page.gaps]), ([], ["reconnect"]))
 

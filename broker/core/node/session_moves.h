@@ -18,8 +18,7 @@ enum class MoveResult : uint8_t {
   kWhole,
   // With the results from here to kLateSubscription, the client gets a gap.
   kNoTarget,
-  kOldNode,
-  kNodeUnreachable,
+  kNodeUnreachable = 3,
   kLimit,
   kSlowClient,
   kLoss,
@@ -28,10 +27,10 @@ enum class MoveResult : uint8_t {
   // The session has ended by itself, or waits for another attempt. Not counted.
   kCancelled,
 };
-// The metric labels, in the order of MoveResult.
+// The metric labels, by the value of MoveResult. The value 2 is unused.
 inline constexpr std::array<std::string_view, 9> kMoveCauses = {
-    "none",        "no_target", "old_node",    "node_unreachable", "limit",
-    "slow_client", "loss",      "not_claimed", "late_subscription"};
+    "none",        "no_target",        "", "node_unreachable", "limit", "slow_client", "loss",
+    "not_claimed", "late_subscription"};
 
 struct EndedMove;
 

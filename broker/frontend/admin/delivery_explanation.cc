@@ -76,9 +76,7 @@ void ApplyGroups(const Groups& groups, Permission& permission, Verdict& verdict)
     }
     return;
   }
-  // Nodes before 0.6 do not say whether the session has a mailbox.
-  const bool has_only_own = verdict.nearest().empty() && verdict.session().subscriptions() != 0;
-  if (!verdict.has_mailbox() && !has_only_own) return;
+  if (!verdict.has_mailbox()) return;
   if (!groups.is_complete) {
     MakeUnknown(verdict,
                 "no subscription of it matches, but it may work in a consumer group that is "

@@ -255,13 +255,7 @@ void InspectAll(const NodeSources& sources, core::DestinationId home, const Look
                 AskOthers(sources, home, question,
                           [&sources, own = *own, then](OtherAnswers others) {
                             OtherAnswers all = {{{sources.node_id, own}}, others.missing};
-                            for (auto& other : others.answers) {
-                              if (other.second.inspected()) {
-                                all.answers.push_back(std::move(other));
-                              } else {
-                                all.missing.push_back(Outdated(other.first));
-                              }
-                            }
+                            std::ranges::move(others.answers, std::back_inserter(all.answers));
                             then(std::move(all));
                           });
               });

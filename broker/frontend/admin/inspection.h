@@ -23,7 +23,7 @@ void Inspect(const NodeSources& sources, const peer::v1::LookQuestion& question,
 // Like AskNode, but `node_id` may be this node.
 void InspectNode(const NodeSources& sources, core::DestinationId home, const std::string& node_id,
                  const peer::v1::LookQuestion& question, cluster::Looks::Done then);
-// Asks all nodes. This node's answer comes first. Nodes too old for the question count as missing.
+// Asks all nodes. This node's answer comes first.
 void InspectAll(const NodeSources& sources, core::DestinationId home,
                 const peer::v1::LookQuestion& question, std::function<void(OtherAnswers)> then);
 

@@ -25,10 +25,6 @@ v1::MissingNode Silent(const std::string& node_id) {
   return Missing(node_id, "it does not respond");
 }
 
-v1::MissingNode Outdated(const std::string& node_id) {
-  return Missing(node_id, "it runs an older version");
-}
-
 OtherNodes OthersOf(const NodeSources& sources) {
   OtherNodes others;
   if (!sources.peers || !sources.ask_node) return others;
@@ -37,8 +33,7 @@ OtherNodes OthersOf(const NodeSources& sources) {
     if (peer.answers_looks) {
       others.ids.push_back(peer.node_id);
     } else if (peer.sending == cluster::LinkState::kUp) {
-      others.missing.push_back(
-          Missing(peer.node_id, "it is still joining, or runs an older version"));
+      others.missing.push_back(Missing(peer.node_id, "it is still joining"));
     } else {
       others.missing.push_back(Missing(peer.node_id, "there is no link to it"));
     }

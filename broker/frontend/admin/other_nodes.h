@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Queries one or all other nodes of the cluster, in parallel, over the existing peer connections.
-// Each node has one second to answer. A node that is unavailable or too old is listed as missing.
+// Each node has one second to answer. A node that is unavailable is listed as missing.
 //
 // Threads: AskNode and AskOthers are called on the reactor `home` and answer there; the rules of
 // ask_broker.h apply to `then`.
@@ -27,8 +27,6 @@ struct OtherNodes {
 OtherNodes OthersOf(const NodeSources& sources);
 
 v1::MissingNode Silent(const std::string& node_id);
-// Describes a node that is too old to know the question.
-v1::MissingNode Outdated(const std::string& node_id);
 
 // Asks one other node. `then` gets null if the node does not answer.
 void AskNode(const NodeSources& sources, core::DestinationId home, const std::string& node_id,

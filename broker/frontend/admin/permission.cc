@@ -54,10 +54,7 @@ void Permission::LeaveOutHidden(v1::Overview& overview) {
   overview.clear_slow_users();
   if (SeesOthers()) return;
   overview.set_restricted(true);
-  // Older nodes name no users.
-  const auto listed_slow =
-      std::ranges::count_if(overview.slowest_sessions(), &v1::SessionStatus::slow);
-  overview.set_slow_sessions_total(std::max(own_slow, static_cast<uint64_t>(listed_slow)));
+  overview.set_slow_sessions_total(own_slow);
   LeaveOutHidden(*overview.mutable_node());
   for (v1::NodeStatus& node : *overview.mutable_statuses()) LeaveOutHidden(node);
   // How many others there are is not for it, either.

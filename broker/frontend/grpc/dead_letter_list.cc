@@ -35,7 +35,7 @@ void DeadLetterList::OnClosed(const Status& /*how*/) {
 }
 
 void DeadLetterList::OnReply(const v1::GroupReply& reply) {
-  if (const Status status = StatusOfReply(reply, /*needs_letters=*/true); !status.ok()) {
+  if (const Status status = StatusOfReply(reply); !status.ok()) {
     return call_.Finish(status);
   }
   group_ = reply.status();

@@ -15,26 +15,15 @@
 namespace belfry::frontend::grpc {
 namespace {
 
-Status TooOld(const v1::GroupReply& reply, std::string_view what) {
-  return FailedPrecondition(
-      fmt::format("node {} runs the consumer group, and is too old to {}; upgrade it",
-                  reply.status().node_id(), what));
-}
-
 // On the wire a unary call is a stream of one response. Unlike a Responder, this handler is
 // destroyed with its call, and so is the GroupCall.
 class GroupCallHandler final : public rpc::CallHandler {
  public:
   GroupCallHandler(const ServiceContext& context, rpc::Call& call, v1::GroupRequest request)
       : caller_(context.CallerOf(call)) {
-    const bool needs_letters = request.kind() > v1::GroupRequest::KIND_RETRY;
     const bool lists = request.has_list_pending();
-    const bool needs_pending = lists || request.has_message();
     group_call_.emplace(caller_, std::move(request), Duration(0), [=, &call](const auto& reply) {
-      Status status = StatusOfReply(reply, needs_letters && !needs_pending);
-      if (status.ok() && needs_pending && !reply.knows_pending()) {
-        status = TooOld(reply, "list or change pending messages");
-      }
+      const Status status = StatusOfReply(reply);
       if (status.ok() && lists) rpc::WriteMessage(call, reply.pending());
       if (status.ok() && !lists) rpc::WriteMessage(call, reply.status());
       call.Finish(status);
@@ -82,12 +71,11 @@ std::unique_ptr<rpc::CallHandler> ChangeGroup(const ServiceContext& context,
 
 }  // namespace
 
-Status StatusOfReply(const v1::GroupReply& reply, bool needs_letters) {
+Status StatusOfReply(const v1::GroupReply& reply) {
   const auto code = static_cast<ErrorCode>(reply.error_code());
   switch (code) {
     case ErrorCode::kNone:
-      if (reply.knows_letters() || !needs_letters) return {};
-      return TooOld(reply, "list, pick or discard dead letters");
+      return {};
     case ErrorCode::kNoGroup:
       return NotFound(reply.error_text());
     case ErrorCode::kBadGroup:

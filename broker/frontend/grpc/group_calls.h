@@ -13,8 +13,7 @@ namespace belfry::frontend::grpc {
 
 void AddGroupCalls(rpc::ServiceTable& table, const ServiceContext& context);
 
-// Converts a group's reply to a call status. With `needs_letters`, fails if the group's node is too
-// old for dead-letter requests, because it would have mistaken the request for another.
-Status StatusOfReply(const v1::GroupReply& reply, bool needs_letters);
+// Converts a group's reply to a call status.
+Status StatusOfReply(const v1::GroupReply& reply);
 
 }  // namespace belfry::frontend::grpc

@@ -30,8 +30,8 @@ constexpr int kHoldersPerCallMax = 256;
 template <class Item>
 class PagedList final : public rpc::CallHandler {
  public:
-  // Writes the page. False: the node is too old for it.
-  using TakePage = std::function<bool(const LookAnswer& page, admin::Permission& permission)>;
+  // Writes the page.
+  using TakePage = std::function<void(const LookAnswer& page, admin::Permission& permission)>;
 
   PagedList(const ServiceContext& context, rpc::Call& call, bool cluster, LookQuestion question,
             TakePage take)
@@ -73,10 +73,9 @@ class PagedList final : public rpc::CallHandler {
     from_.reset();
     if (page == nullptr) {
       nodes_.missing.push_back(admin::Silent(nodes_.ids.back()));
-    } else if (!take_(*page, permission_)) {
-      nodes_.missing.push_back(admin::Outdated(nodes_.ids.back()));
-    } else if (page->has_next()) {
-      from_ = page->next();
+    } else {
+      take_(*page, permission_);
+      if (page->has_next()) from_ = page->next();
     }
     if (!from_) nodes_.ids.pop_back();
     if (nodes_.ids.empty()) return End();
@@ -128,7 +127,6 @@ std::unique_ptr<rpc::CallHandler> ListSessions(const ServiceContext& context,
             rpc::WriteMessage(call, session);
           }
         }
-        return true;
       });
 }
 
@@ -145,7 +143,6 @@ std::unique_ptr<rpc::CallHandler> ListSubscriptions(const ServiceContext& contex
         for (const v1::SubscriptionStatus& subscription : page.subscriptions()) {
           if (permission.Sees(subscription)) rpc::WriteMessage(call, subscription);
         }
-        return page.inspected();
       });
 }
 

@@ -33,8 +33,7 @@ struct AppState {
   std::atomic<uint64_t> webhook_failures{0};
   std::atomic<uint64_t> webhook_events_lost{0};
   AddressLimits addresses;
-  // True while a linked node is too old to count sockets (see occupancy.h).
-  std::atomic<bool> has_older_nodes{false};
+};
 };
 
 // One webhook URL of an app.

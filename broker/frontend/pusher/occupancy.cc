@@ -14,13 +14,6 @@ std::string CountNameOf(const App& app, std::string_view channel) {
 }
 
 // Empty: servers publish to no channel by this topic.
-std::string_view ChannelOfEventTopic(std::string_view topic) {
-  const std::optional<TopicParts> parts = PartsOf(topic);
-  const auto type = parts ? ChannelType::Of(parts->rest) : std::nullopt;
-  const bool is_one = type && parts->area == (type->caches ? Area::kCache : Area::kEvents);
-  return is_one ? parts->rest : std::string_view();
-}
-
 }  // namespace
 
 void CountSocket(core::Broker& broker, const App& app, std::string_view channel, int32_t by) {
@@ -29,19 +22,15 @@ void CountSocket(core::Broker& broker, const App& app, std::string_view channel,
 }
 
 uint32_t SocketsOf(const core::InterestTable& interest, const App& app, std::string_view channel) {
-  const auto type = app.state->has_older_nodes ? ChannelType::Of(channel) : std::nullopt;
-  return interest
-      .SubscribersOf(type ? EventTopicOf(app.id, channel, *type) : CountNameOf(app, channel))
-      .active;
+  return interest.SubscribersOf(CountNameOf(app, channel)).active;
 }
 
 std::vector<std::string> OccupiedChannels(const core::InterestTable& interest, size_t part,
                                           const App& app) {
-  const bool by_topics = app.state->has_older_nodes;
-  const std::string prefix = (by_topics ? app.id : CountNameOf(app, "")) + ".";
+  const std::string prefix = CountNameOf(app, "") + ".";
   std::vector<std::string> channels;
   interest.ForEachActiveLiteral(part, prefix, [&](std::string_view name) {
-    name = by_topics ? ChannelOfEventTopic(name) : name.substr(prefix.size());
+    name.remove_prefix(prefix.size());
     if (!name.empty() && !name.starts_with(kUserChannelPrefix)) channels.emplace_back(name);
   });
   return channels;

@@ -6,9 +6,6 @@
 //
 //     $wAPP            all sockets of the app          $wAPP.CHANNEL   those in the channel
 //
-// Nodes of version 0.4 lack these counts. While such a node is linked, the subscribers of the
-// channel's topic are counted instead.
-//
 // Threads: Thread-safe.
 #pragma once
 

@@ -184,10 +184,7 @@ StatusOr<std::function<void()>> Service::Prepare(const config::Config& config) {
 void Service::LookAround() {
   if (!has_apps_) return;
   const auto apps = apps_.all();
-  for (const auto& app : *apps) {
-    app->state->addresses.Sweep(context_.clock.Now());
-    app->state->has_older_nodes = sources_.has_older_nodes && sources_.has_older_nodes();
-  }
+  for (const auto& app : *apps) app->state->addresses.Sweep(context_.clock.Now());
   context_.reactors.back()->Post([this] { UpdateWebhooks(); });
 }
 

@@ -32,8 +32,6 @@ class Service {
   // Each function is thread-safe, and may be null.
   struct Sources {
     AskCounts ask_counts{};
-    // Whether a linked node is too old to count sockets (see occupancy.h).
-    std::function<bool()> has_older_nodes{};
     // Provides the means to configure the webhook ledger's topics. Called once the reactors run.
     std::function<groups::GroupTopicRules::Sources()> own_topics{};
   };

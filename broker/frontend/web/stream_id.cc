@@ -18,7 +18,6 @@
 #include <charconv>
 #include <utility>
 
-#include "belfry/v1/broker.pb.h"
 #include "broker/core/message/message_id.h"
 #include "common/random_id.h"
 #include "common/wire/wire_reader.h"
@@ -131,31 +130,6 @@ std::optional<Resume> ReadId(std::string_view bytes, const std::vector<Filter>& 
   return resume;
 }
 
-std::optional<Resume> ReadReleasedId(const std::string& bytes, const std::vector<Filter>& filters) {
-  v1::SubscribeBatch batch;
-  if (!batch.ParseFromString(bytes) ||
-      static_cast<size_t>(batch.subscriptions_size()) != filters.size()) {
-    return std::nullopt;
-  }
-  Resume result;
-  for (const v1::Subscribe& subscription : batch.subscriptions()) {
-    const Filter& filter = filters[result.starts.size()];
-    std::optional<core::ReplayStart>& start = result.starts.emplace_back();
-    result.has_hole = result.has_hole || subscription.start().now();
-    if (subscription.start().now()) continue;
-    const v1::Resume& resume = subscription.start().resume();
-    start = {.at = At::kResume, .others_from_earliest = resume.others_from_earliest()};
-    for (const v1::TopicPosition& topic : resume.topics()) {
-      start->topics.push_back({topic.topic().empty() ? filter.text : topic.topic(),
-                               {topic.next().epoch(), topic.next().offset()}});
-    }
-    for (const v1::StorePosition& store : resume.others_after()) {
-      start->others_after.push_back({store.store(), store.sequence()});
-    }
-  }
-  return result;
-}
-
 }  // namespace
 
 core::ReplayStart DefaultStart::Start() const {
@@ -214,7 +188,6 @@ std::string StreamIdWriter::Finish() const {
 }
 
 std::optional<Resume> ParseStreamId(std::string_view id, const std::vector<Filter>& filters) {
-  if (id == "begin") return Resume{};
   if (id == kLiveId) return Resume{.has_hole = true};
   if (const std::optional<core::Position> last = core::ParseId(id)) {
     if (filters.size() != 1 || filters.front().kind != FilterKind::kLiteral) {
@@ -231,12 +204,11 @@ std::optional<Resume> ParseStreamId(std::string_view id, const std::vector<Filte
     return Resume{.after_unix_us = time};
   }
   const bool has_sweep = id.starts_with(kSweepVersionMark);
-  const bool is_current = has_sweep || id.starts_with(kVersionMark);
-  if (is_current && id.size() > kIdBytesMax) return std::nullopt;
-  if (is_current) id.remove_prefix(kVersionMark.size());
+  if ((!has_sweep && !id.starts_with(kVersionMark)) || id.size() > kIdBytesMax) return std::nullopt;
+  id.remove_prefix(kVersionMark.size());
   std::string bytes;
   if (!absl::WebSafeBase64Unescape({id.data(), id.size()}, &bytes)) return std::nullopt;
-  return is_current ? ReadId(bytes, filters, has_sweep) : ReadReleasedId(bytes, filters);
+  return ReadId(bytes, filters, has_sweep);
 }
 
 std::string IdOfTime(int64_t unix_us) {

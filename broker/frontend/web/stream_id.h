@@ -7,7 +7,6 @@
 //     3.BASE64               the same with a sweep, while a backlog of many topics is read
 //     live                   nothing can be resumed, so a reconnect is reported as a gap
 //     urn:belfry:TIME:RANDOM  after a publish that was not stored
-//     begin, BASE64          written by 0.3: begin as the URL says; a belfry.v1.SubscribeBatch
 //
 // A StreamId has the positions of the most recently active topics, as many as fit, and one shared
 // start for all other topics (DefaultStart). That start is never after a message that the client

@@ -45,10 +45,7 @@ bool Cover(const std::vector<core::AppendPart>& parts,
   return part == parts.end();
 }
 
-// `told`: what the other node says of it; one of an older release says nothing.
-core::Removed RemovedOf(bool told, const peer::v1::LogRemoved& from) {
-  constexpr uint64_t kLatest = std::numeric_limits<uint64_t>::max();
-  if (!told) return {.last = {kLatest, kLatest}};
+core::Removed RemovedOf(const peer::v1::LogRemoved& from) {
   return {.first = {from.first_commit(), from.first_time()},
           .last = {from.last_commit(), from.last_time()},
           .since = from.since()};
@@ -70,13 +67,6 @@ core::SettledAppend SettledOf(const peer::v1::LogSettled& from) {
     }
   }
   return settled;
-}
-
-// A node lists its in-memory store first. Before 0.5 that store has no tag, so it gets a second,
-// tagged id. A checkpoint with this id shows when the node's process has ended.
-void TagOlderMemoryStore(std::vector<core::StorePosition>& stores) {
-  if (stores.empty() || core::IsMemoryStore(stores.front().store)) return;
-  stores.push_back({.store = core::MemoryStoreId(stores.front().store)});
 }
 
 }  // namespace
@@ -247,7 +237,7 @@ void RemoteLog::Locate(Ref<const ReplayTopic> topic, core::Landmark landmark,
       [topic, done = std::move(done)](const LogsAnswer& answer) {
         const peer::v1::LogPlace& place = answer.place();
         if (place.floor() > topic->floor()) {
-          topic->RaiseFloor(place.floor(), RemovedOf(place.has_removed(), place.removed()));
+          topic->RaiseFloor(place.floor(), RemovedOf(place.removed()));
         }
         done(ErrorOf(answer), answer.place().offset());
       },
@@ -255,14 +245,13 @@ void RemoteLog::Locate(Ref<const ReplayTopic> topic, core::Landmark landmark,
 }
 
 Ref<const ReplayTopic> RemoteLog::HandleOf(const peer::v1::LogListing::Log& log) {
-  const bool told = log.has_removed();
   auto handle = Ref<const ReplayTopic>::Adopt(new ReplayTopic(
       *this, log.topic(), log.epoch(), log.store(), told ? log.begin() : log.floor()));
   handle->SetMoved({log.moved().store(), log.moved().end(), log.moved().commit()});
   std::vector<core::PastEpoch> past;
   for (const auto& earlier : log.past()) past.push_back({earlier.epoch(), earlier.end()});
   handle->SetPast(past);
-  if (log.floor() != 0) handle->RaiseFloor(log.floor(), RemovedOf(told, log.removed()));
+  if (log.floor() != 0) handle->RaiseFloor(log.floor(), RemovedOf(log.removed()));
   handle->Commit(log.head(), log.last_commit());
   handle->SetBytes(log.bytes());
   handle->SetValues(log.values());
@@ -329,7 +318,6 @@ void RemoteLog::List(FilterView filter, const core::ReplayCatalog::Query& query,
           all->topics.push_back(HandleOf(log));
         }
         if (part.more()) return;
-        TagOlderMemoryStore(all->committed);
         done(std::move(*all));
       },
       // With its topic, the request ends as soon as the log moves to another place.
@@ -339,10 +327,6 @@ void RemoteLog::List(FilterView filter, const core::ReplayCatalog::Query& query,
 void RemoteLog::Delete(std::string_view topic, std::function<void(Status)> done) {
   using core::ReplayCatalog;
   const auto ended = [](ErrorCode error) {
-    if (error == ErrorCode::kUnsupported) {
-      return FailedPrecondition(
-          "the node that stores the topic's log runs an older release; upgrade it first");
-    }
     return error == ErrorCode::kNone ? Status() : Unavailable(std::string(ErrorCodeText(error)));
   };
   // Which log is meant, so that it can be asked for again: the next one stays.

@@ -272,14 +272,7 @@ void SharedLogs::ListFormerStores(const Filter& topic, const Query& query,
 
 void SharedLogs::ListOneEverywhere(const Filter& topic, const Query& query,
                                    const std::function<void(Listing)>& done) const {
-  const bool in_memory = own_.Find(topic.text).in_memory;
-  const auto join = [in_memory, done](Listing own, const Listing& others) {
-    // A leader before 0.5 does not say which of its stores serves the topic.
-    if (in_memory && own.serving.empty()) {
-      for (const core::StorePosition& one : own.committed) {
-        if (core::IsMemoryStore(one.store)) own.serving.push_back(one.store);
-      }
-    }
+  const auto join = [done](Listing own, const Listing& others) {
     for (const core::StorePosition& store : others.committed) {
       if (!core::SequenceOf(own.committed, store.store)) own.committed.push_back(store);
     }

@@ -344,10 +344,8 @@ void SettingsChanges::Write(const Pointer& change) {
   const bool writes_change = !round || round->writes_change();
   const SharedSettings::By by = {
       .node_id = node_.node_id,
-      .version = round ? round->version()
-                 : change->way == Way::kClock
-                     ? static_cast<uint64_t>(wall)
-                     : Ballots::Unconfirmed(wall, settings_.versions().highest),
+      .version =
+          round ? round->version() : Ballots::Unconfirmed(wall, settings_.versions().highest),
       .changes_replay = change->changes_replay && writes_change};
   const uint64_t ballot = round ? round->ballot() : 0;
   node_.topics.Post([this, change, by, ballot, writes_change, what = change->what,
@@ -518,10 +516,10 @@ void SettingsChanges::Succeed(const Pointer& change) {
     const auto member = nodes_.members().find(request.remove());
     peer::v1::LookSettings what;
     what.set_removed(request.remove());
-    for (const std::string& node_id : nodes_.present()) {
-      const bool is_away = member == nodes_.members().end() || !member->second.connected();
-      if (!is_away || !nodes_.members().at(node_id).service.ballots()) continue;
-      mesh_->Look(node_id, QuestionOf(what), [](const peer::v1::LookAnswer*) {});
+    if (member == nodes_.members().end() || !member->second.connected()) {
+      for (const std::string& node_id : nodes_.present()) {
+        mesh_->Look(node_id, QuestionOf(what), [](const peer::v1::LookAnswer*) {});
+      }
     }
     leases_.Remove(request.remove());
   }

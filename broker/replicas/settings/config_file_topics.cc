@@ -47,15 +47,14 @@ bool ConfigFileTopics::AllAgree() const {
 }
 
 std::vector<std::string> ConfigFileTopics::Missing() const {
-  const bool needs_all =
-      !nodes_.lacks_ballots() && ChangesReplay(settings_.rules(), settings_.File());
+  const bool needs_all = ChangesReplay(settings_.rules(), settings_.File());
   return nodes_.missing({.stopped_storage = needs_all, .lease_holders = needs_all});
 }
 
 bool ConfigFileTopics::due() const {
   // A node with stale settings would undo changes that other nodes already have.
-  return agreed_since_ && node_.clock.Now() >= again_at_ &&
-         nodes_.file_coordinator() == node_.node_id && settings_.Others(/*ahead=*/true).empty();
+  return agreed_since_ && node_.clock.Now() >= again_at_ && nodes_.coordinates() &&
+         settings_.Others(/*ahead=*/true).empty();
 }
 
 void ConfigFileTopics::OnMade(const Status& status) {
@@ -74,7 +73,7 @@ bool ConfigFileTopics::soon() const {
 bool ConfigFileTopics::pending() const {
   if (soon() || (reloaded_at_ && node_.clock.Now() - *reloaded_at_ <= kPatience)) return true;
   if (!AllAgree()) return false;
-  const auto coordinator = nodes_.members().find(nodes_.file_coordinator());
+  const auto coordinator = nodes_.members().find(nodes_.coordinator());
   // This node is the coordinator.
   if (coordinator == nodes_.members().end()) return !rejected();
   const peer::v1::Service& service = coordinator->second.service;
@@ -101,7 +100,7 @@ std::string ConfigFileTopics::problem() const {
     if (nodes_.IsPresent(member) && member.service.file_rules() != settings_.file_digest())
       others.push_back(node_id);
   }
-  const std::string coordinator = nodes_.file_coordinator();
+  const std::string coordinator = nodes_.coordinator();
   if (others.empty() && coordinator == node_.node_id) {
     return fmt::format("{}: this node is about to apply them", kNotInEffect);
   }

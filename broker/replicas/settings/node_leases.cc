@@ -80,12 +80,6 @@ void NodeLeases::Tick() {
     if (serves_) Extend(Now() + kShortLease);
     return;
   }
-  if (nodes_.lacks_ballots()) {
-    settings_.local().With([](State& state) {
-      if (state.ballots.vote().promise == 0) state.ballots.Count();
-    });
-    Extend(Now() + kShortLease);
-  }
   if (settings_.refuses() && leased_until_ != Duration()) End();
   if (is_removed()) leased_until_ = std::min(leased_until_, Now() + kBriefLease);
   NoteGoodbyes();
@@ -169,7 +163,6 @@ void NodeLeases::Ask() {
     return state.leases.generation();
   });
   for (const std::string& node_id : nodes_.present_storage()) {
-    if (!nodes_.members().at(node_id).service.ballots()) continue;
     // Pass on ended leases: their holder may have left while it could reach no storage node.
     what.clear_leases();
     if (!settings_.stores() && told_[node_id] != generation) {

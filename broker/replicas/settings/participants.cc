@@ -47,17 +47,6 @@ std::vector<std::string> Participants::missing(Needs needs) const {
   return {missing.begin(), missing.end()};
 }
 
-bool Participants::lacks_ballots() const {
-  return std::ranges::any_of(members(), [this](const auto& entry) {
-    const cluster::Member& node = entry.second;
-    // A node of another cluster shows only its homes.
-    const bool is_stranger = node.service.settings() == 0 && !node.service.homes().empty();
-    if (node.service.ballots() || node.service.version() == 0 || is_stranger) return false;
-    // A storage node that has stopped for its upgrade cannot vote meanwhile.
-    return !node.left || std::ranges::count(settings_.nodes(), node.node_id) != 0;
-  });
-}
-
 bool Participants::HasMajority(const std::vector<std::string>& nodes, bool counting) const {
   std::set<std::string> there;
   if (!counting || settings_.local().vote().counts) there.insert(self_);
@@ -69,7 +58,7 @@ bool Participants::HasMajority(const std::vector<std::string>& nodes, bool count
 
 std::string Participants::coordinator() const {
   const std::vector<std::string> storage = settings_.nodes();
-  const bool by_ballots = !storage.empty() && !lacks_ballots();
+  const bool by_ballots = !storage.empty();
   // The node with the lowest rank coordinates.
   std::optional<std::tuple<bool, bool, std::string>> first;
   const auto consider = [&](const std::string& node_id, const peer::v1::Service& node) {
@@ -81,18 +70,10 @@ std::string Participants::coordinator() const {
   };
   consider(self_, mesh_->membership().service());
   for (const auto& [node_id, member] : members()) {
-    // A node of an older release does not share its settings.
+    // A node of another cluster shows no settings.
     if (IsPresent(member) && member.service.settings() != 0) consider(node_id, member.service);
   }
   return first ? std::get<std::string>(*first) : self_;
-}
-
-std::string Participants::file_coordinator() const {
-  if (!lacks_ballots()) return coordinator();
-  // Older releases expect the first node by name to apply the tables.
-  const auto first =
-      std::ranges::find_if(members(), [](const auto& one) { return !one.second.left; });
-  return first == members().end() ? self_ : std::min(self_, first->first);
 }
 
 std::string Participants::FirstWithout(

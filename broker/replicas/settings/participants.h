@@ -41,16 +41,12 @@ class Participants {
   };
   // Returns the needed nodes that are unreachable. Removed nodes are never needed.
   std::vector<std::string> missing(Needs needs) const;
-  // Whether some node runs a release without ballots. Changes are then made as in that release.
-  bool lacks_ballots() const;
   // Whether a majority of `nodes` is reachable. With `counting`, only nodes that count (ballots.h)
   // are included.
   bool HasMajority(const std::vector<std::string>& nodes, bool counting) const;
   bool IsPresent(const cluster::Member& member) const;
   std::string coordinator() const;
   bool coordinates() const { return coordinator() == self_; }
-  // Returns the node that applies the [[topics]] of the configuration files.
-  std::string file_coordinator() const;
   // Returns the first connected node for which `has` is false. Empty if there is none.
   std::string FirstWithout(const std::function<bool(const peer::v1::Service&)>& has) const;
   // Returns UNAVAILABLE unless the node is reachable and shares settings, as a new storage node

@@ -86,8 +86,7 @@ struct SettingChange {
   Done done;
   // The deadline for waiting out temporary obstacles.
   Instant wait_deadline{};
-  // See OpenCommands. The origin is empty for the broker's own changes, and for changes forwarded
-  // by an older release.
+  // See OpenCommands. The origin is empty for the broker's own changes.
   OpenCommands::Id command{};
 
   State state = State::kWaiting;
@@ -112,8 +111,6 @@ struct SettingChange {
     kBallot,
     // No majority is available, so only retention may change.
     kUnconfirmed,
-    // Some node runs a release without ballots, so the wall clock gives the version.
-    kClock,
   };
   Way way = Way::kBallot;
   // The digests of the coordinator's settings when it asked the nodes, and after its last write.

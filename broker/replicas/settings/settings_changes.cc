@@ -322,8 +322,7 @@ StatusOr<bool> SettingsChanges::Plan(SettingChange& change) const {
     if (!*next) return false;
     *change.what.mutable_rules() = **next;
     if ((*next)->copies() == 0) return true;
-    change.what.set_default_replicas(
-        nodes_.FirstWithout([](const auto& node) { return node.default_replicas(); }).empty());
+    change.what.set_default_replicas(true);
     const auto now = node_.topics.rules();
     return (*next)->copies() != settings_.copies() ||
            !Changed(*now, change.what)->SameAtRunTime(*now);
@@ -334,11 +333,8 @@ StatusOr<bool> SettingsChanges::Plan(SettingChange& change) const {
   const auto rules = node_.topics.rules();
   *change.what.mutable_change() = WithCopies(change.topic, *rules);
   change.what.set_default_replicas(!change.topic.settings().has_replicas());
-  // Unavailable nodes are included, because they fetch the setting later.
-  change.what.set_partial(std::ranges::all_of(nodes_.members(), [](const auto& node) {
-    return node.second.service.version() == 0 || node.second.service.partial_settings();
-  }));
-  change.is_of_groups = IsGroupTopic(change.topic.topic()) && !nodes_.lacks_ballots();
+  change.what.set_partial(true);
+  change.is_of_groups = IsGroupTopic(change.topic.topic());
   // An earlier command may have made the same change, and then failed to reach some node.
   change.changes_replay = (change.topic.settings().has_replay() || change.topic.reset()) &&
                           settings_.ReplayIsSpreading(TopicsOf(change.topic));
@@ -420,54 +416,29 @@ void SettingsChanges::Forward(const Pointer& change) {
               });
 }
 
-Status SettingsChanges::CheckReleases(const SettingChange& change, bool moves) const {
-  const auto rules = node_.topics.rules();
-  const std::string old =
+Status SettingsChanges::CheckNodes(bool moves) const {
+  const std::string apart =
       nodes_.FirstWithout([](const auto& node) { return node.settings() != 0; });
-  if (!old.empty()) {
+  if (!apart.empty()) {
     return FailedPrecondition(fmt::format(
-        "node {} runs an older version, which does not share topic settings; upgrade it, then try "
-        "again",
-        old));
+        "node {} does not share the cluster's topic settings; see its /readyz, then try again",
+        apart));
   }
-  if (change.topic.wildcard() && RuleFilter::Of(change.topic.topic()).has_globs()) {
-    // Unavailable nodes are included, because they fetch the setting later.
-    for (const auto& [node_id, member] : nodes_.members()) {
-      if (member.service.version() == 0 || member.service.glob_rules()) continue;
-      return FailedPrecondition(fmt::format(
-          "node {} runs an older version, which takes no globs in topic settings; upgrade it, then "
-          "try again",
-          node_id));
-    }
-  }
-  const auto next = Changed(*rules, change.what);
-  if (next.ok() && next->Any([](const TopicSettings& settings) { return settings.keys != 0; })) {
-    const std::string lacks = nodes_.FirstWithout([](const auto& node) { return node.values(); });
-    if (!lacks.empty()) {
-      return FailedPrecondition(fmt::format(
-          "node {} runs an older version, which has no key-value store; upgrade it, then try again",
-          lacks));
-    }
-  }
-  if (moves && !settings_.Wanted(*rules).replicas.empty()) {
-    const std::string keeps =
-        nodes_.FirstWithout([](const auto& node) { return node.arrivals() != 0; });
-    if (!keeps.empty()) {
-      return FailedPrecondition(
-          fmt::format("node {} cannot hand over replicated topics: it runs an older version, or "
-                      "has no replicas itself (see its /readyz)",
-                      keeps));
-    }
-  }
-  return {};
+  if (!moves || settings_.Wanted(*node_.topics.rules()).replicas.empty()) return {};
+  const std::string keeps =
+      nodes_.FirstWithout([](const auto& node) { return node.arrivals() != 0; });
+  if (keeps.empty()) return {};
+  return FailedPrecondition(fmt::format(
+      "node {} cannot hand over replicated topics: it has no replicas itself (see its /readyz)",
+      keeps));
 }
 
 Status SettingsChanges::MayAsk(SettingChange& change) const {
   const auto rules = node_.topics.rules();
   const bool moves = MovesLogs(settings_, *rules, change.what);
-  if (Status known = CheckReleases(change, moves); !known.ok()) return known;
+  if (Status able = CheckNodes(moves); !able.ok()) return able;
   const bool begins_or_ends = change.changes_replay || ChangesReplay(*rules, change.what);
-  change.changes_replay = begins_or_ends && !change.is_of_groups && !nodes_.lacks_ballots();
+  change.changes_replay = begins_or_ends && !change.is_of_groups;
   const std::vector<std::string> missing =
       nodes_.missing({.stopped_storage = moves || change.changes_replay,
                       .members = !change.is_of_groups,
@@ -507,13 +478,10 @@ std::vector<std::string> SettingsChanges::NodesAfter(const SettingChange& change
 
 Status SettingsChanges::FindMajority(SettingChange& change) const {
   using Way = SettingChange::Way;
-  change.way = nodes_.lacks_ballots() ? Way::kClock : Way::kBallot;
+  change.way = Way::kBallot;
   const std::vector<std::string> storage = settings_.nodes();
   const bool has_majority = nodes_.HasMajority(storage, /*counting=*/true);
-  if (change.way == Way::kClock ||
-      (has_majority && nodes_.HasMajority(NodesAfter(change), false))) {
-    return {};
-  }
+  if (has_majority && nodes_.HasMajority(NodesAfter(change), false)) return {};
   // Nodes that have just started will count towards the majority shortly.
   const bool may_come = change.kind != Kind::kTopic || nodes_.HasMajority(storage, false);
   const bool waits = may_come && node_.clock.Now() < change.wait_deadline;

@@ -113,8 +113,8 @@ class SettingsChanges {
   StatusOr<bool> Plan(SettingChange& change) const;
   // Checks that all nodes that the change needs can take part, and records its effects in `change`.
   Status MayAsk(SettingChange& change) const;
-  // Fails if some node's release is too old for the change.
-  Status CheckReleases(const SettingChange& change, bool moves) const;
+  // Fails if a connected node cannot take part in a change, which may move logs.
+  Status CheckNodes(bool moves) const;
   // Sets `change.way`. Fails if the change needs a majority and none is reachable.
   Status FindMajority(SettingChange& change) const;
   // The storage nodes after the change.

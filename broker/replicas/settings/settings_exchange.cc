@@ -26,14 +26,6 @@ constexpr Duration kAskAgain = std::chrono::milliseconds(500);
 
 constexpr Duration kSaveAgain = std::chrono::seconds(1);
 
-// Whether the node runs a release that does not share settings. A node that has announced nothing
-// yet also shows no settings, as does a node of another cluster.
-bool IsOlder(const cluster::Member& node) {
-  const peer::v1::Service& service = node.service;
-  return node.connected() && service.version() != 0 && service.settings() == 0 &&
-         service.homes().empty();
-}
-
 // An offline store may have logs, so it counts as having them.
 bool HasLogs(const store::TopicCatalog& topics) {
   bool any = topics.offline().has_value();
@@ -220,6 +212,7 @@ void SettingsExchange::FillService(peer::v1::Service& service) const {
   service.set_settings(digest_);
   service.set_file_rules(file_digest_);
   service.set_seeds(options_.seeds);
+  // Only nodes of 0.6 read these four.
   service.set_partial_settings(true);
   service.set_knows_zones(true);
   service.set_ballots(true);
@@ -431,14 +424,6 @@ void SettingsExchange::Tick() {
   agreed_ = std::ranges::none_of(Others(/*ahead=*/false), may_stop_logs) ? own : 0;
   LearnFromOthers();
   SaveSoon();
-  if (!taking_ && FindsOlderCluster()) {
-    taking_ = true;
-    Edit(
-        [this](SharedSettings& settings) {
-          if (settings.assumes_new_cluster()) settings.KeepSingleReplica(options_.node_id);
-        },
-        Write::kMayFail, [this](const Status&) { taking_ = false; });
-  }
   if (!taking_ && AllHaveLost()) {
     taking_ = true;
     Edit([this](SharedSettings& settings) { Establish(settings); }, Write::kMayFail,
@@ -497,9 +482,8 @@ void SettingsExchange::LearnFromOthers() {
   for (const auto& [node_id, member] : mesh_->membership().members()) {
     const peer::v1::Service& service = member.service;
     if (!member.connected() || service.version() == 0) continue;
-    met = met || IsOlder(member);
     if (service.settings() != own) continue;
-    met = met || service.met() || !service.ballots();
+    met = met || service.met();
     together += std::ranges::count(storage, node_id);
     is_current = is_current || (service.counts() && std::ranges::count(storage, node_id) != 0);
     spread = std::max(spread, service.replay_spread());
@@ -562,13 +546,6 @@ void SettingsExchange::UpdateReplicaCounts() {
   forming_ = when_formed_ != nullptr;
   // Publishes that wait for replicas may belong elsewhere now.
   if (!decided_.exchange(recorded_ && met_ && !forming_)) options_.topics.RaiseVersion();
-}
-
-bool SettingsExchange::FindsOlderCluster() const {
-  const auto& members = mesh_->membership().members();
-  MutexLock lock(mutex_);
-  return settings_.assumes_new_cluster() &&
-         std::ranges::any_of(members, [](const auto& member) { return IsOlder(member.second); });
 }
 
 ReplicaCount SettingsExchange::ReplicasOf(std::string_view topic) const {

@@ -239,8 +239,6 @@ class SettingsExchange {
   void UpdateReplicaCounts();
   // Whether the node ID is recorded in data_dir, or need not be.
   bool KeepsId() const;
-  // Whether this node assumed a new cluster, but is connected to a node that predates replication.
-  bool FindsOlderCluster() const;
   void SetProblem(std::string problem);
 
   const Options options_;

@@ -90,11 +90,9 @@ std::map<std::string, std::string> ZonesOf(const std::vector<std::string>& keepe
       service = &member->second.service;
     }
     if (service == nullptr) {
-      // The node may run an older release.
+      // Its zone is unknown.
       if (recorded.empty()) return {};
       if (recorded.contains(node_id)) zones[node_id] = recorded.at(node_id);
-    } else if (!service->knows_zones()) {
-      return {};
     } else if (!service->zone().empty()) {
       zones[node_id] = service->region() + "/" + service->zone();
     }
@@ -114,7 +112,7 @@ Rules RulesAfter(const v1::ChangeNodesRequest& request, const SettingsExchange& 
       if (Has(keepers, node_id)) continue;
       if (Status present = nodes.MustBePresent(node_id); !present.ok()) return present;
       // Majorities of the old and the new nodes must overlap, so the next change adds the others.
-      if (keepers.size() == before || nodes.lacks_ballots()) keepers.push_back(node_id);
+      if (keepers.size() == before) keepers.push_back(node_id);
     }
   } else if (!request.has_adopt_zones()) {
     const std::string& node_id = request.remove();

@@ -24,14 +24,14 @@ namespace belfry::replicas {
 std::set<std::string> AddedBy(const v1::ChangeNodesRequest& request);
 
 // Returns the zones by which replicas are placed on `keepers`: the zone that each node announces,
-// or the recorded zone of a node that has announced nothing. Empty while any of the nodes runs, or
-// may run, a release without zones.
+// or the recorded zone of a node that has announced nothing. Empty while no zones are recorded and
+// some node has announced nothing.
 std::map<std::string, std::string> ZonesOf(const std::vector<std::string>& keepers,
                                            const SettingsExchange& settings,
                                            const cluster::Membership& membership);
 
-// Returns the rules after the request, or nullopt if it changes nothing. With ballots, one call
-// adds at most one node.
+// Returns the rules after the request, or nullopt if it changes nothing. One call adds at most one
+// node.
 StatusOr<std::optional<peer::v1::SharedRules>> RulesAfter(const v1::ChangeNodesRequest& request,
                                                           const SettingsExchange& settings,
                                                           const Participants& nodes,

@@ -99,8 +99,7 @@ class World {
   // ---- nodes
 
   void Start(const std::string& id) {
-    town_.options.moves_sessions = is_calm_ || !random_.OneIn(25);
-    Note(id + (town_.options.moves_sessions ? " starts" : " starts with an old release"));
+    Note(id + " starts");
     town_.Start(id).mesh->AnswerLooksBy([](const auto&, const auto& reply) { reply({}); });
     ++lives_[id];
   }

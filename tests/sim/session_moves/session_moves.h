@@ -6,7 +6,7 @@
 // log, whose leader changes.
 //
 // One seed in three is calm: time passes only when all is at rest, and leaders hand over in order.
-// In the others, nodes are killed, join, or are of an old release; links break and overflow;
+// In the others, nodes are killed or join; links break and overflow;
 // leaders are elected; and clients break, stall, dial the wrong node or ignore GoAway. live_truth.h
 // judges.
 //

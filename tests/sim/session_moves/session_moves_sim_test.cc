@@ -29,6 +29,7 @@ TEST(SessionMovesSimulation, KeepsEveryMessageOrGivesAGap) {
     for (size_t i = 0; i < all.moves.size(); ++i) all.moves.at(i) += result.moves.at(i);
   }
   for (size_t i = 0; i < all.moves.size(); ++i) {
+    if (core::kMoveCauses.at(i).empty()) continue;
     std::cout << core::kMoveCauses.at(i) << ": " << all.moves.at(i) << "\n";
   }
   if (given != nullptr) return;

@@ -41,11 +41,6 @@ class InitialReplication : public testing::Test {
     for (const char letter : letters) cluster_.Start(std::string(1, letter));
     Settle();
   }
-  // A node that shares no settings.
-  void StartOlderRelease(const std::string& id) {
-    cluster_.extend = nullptr;
-    cluster_.Start(id);
-  }
   void Settle() { cluster_.Run(cluster_.options.join_timeout + std::chrono::seconds(10)); }
   void Wipe(const std::string& id) {
     cluster_.Kill(id);
@@ -113,16 +108,6 @@ TEST_F(InitialReplication, AreOneIfANodeHasLogsInAnyOrderOfStarts) {
     ExpectCopies(1);
     for (const std::string& id : ids_) Wipe(id);
   } while (std::ranges::next_permutation(order).found);
-}
-
-TEST_F(InitialReplication, AreOneIfANodeOfAnOlderReleaseStartsLater) {
-  Start("ab");
-  StartOlderRelease("c");
-  Settle();
-  ExpectCopies(1);
-  Wipe("c");
-  Start("c");
-  ExpectCopies(1);
 }
 
 TEST_F(InitialReplication, AreThreeIfLogsWereCreatedWhileTheClusterFormed) {

@@ -392,12 +392,22 @@ TEST_F(MembershipTest, ANodeThatFindsItsOwnIdElsewhereSaysWhere) {
 TEST_F(MembershipTest, VersionsThatDoNotMeetAreRefused) {
   Hello hello;
   b_->members.FillHello(hello, "a");
-  hello.set_min_version(2);
-  hello.set_max_version(3);
+  hello.set_min_version(3);
+  hello.set_max_version(4);
   const Status status = a_->members.OnCall(hello, "127.0.0.1:50000", town_.now());
   EXPECT_EQ(status.code(), StatusCode::kFailedPrecondition);
-  EXPECT_THAT(MessageOf(status), HasSubstr("speaks versions 2 to 3 of the peer protocol"));
+  EXPECT_THAT(MessageOf(status), HasSubstr("speaks versions 3 to 4 of the peer protocol"));
   hello.set_min_version(1);
+  EXPECT_TRUE(a_->members.OnCall(hello, "127.0.0.1:50000", town_.now()).ok());
+}
+
+TEST_F(MembershipTest, OfTheNodesThatSpeakOnlyVersion1ThoseOf06AreLetIn) {
+  Hello hello;
+  b_->members.FillHello(hello, "a");
+  hello.set_max_version(1);
+  EXPECT_THAT(MessageOf(a_->members.OnCall(hello, "127.0.0.1:50000", town_.now())),
+              HasSubstr("through 0.6, or with all nodes stopped"));
+  hello.mutable_self()->mutable_service()->set_moves_sessions(true);
   EXPECT_TRUE(a_->members.OnCall(hello, "127.0.0.1:50000", town_.now()).ok());
 }
 

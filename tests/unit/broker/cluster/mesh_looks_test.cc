@@ -14,7 +14,7 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-// "c" runs an older version. The other nodes reply with the question's session_id and their own id
+// "c" answers no questions. The other nodes reply with the question's session_id and their own id
 // when the test calls Answer.
 class MeshLooksTest : public MeshTest {
  protected:
@@ -61,7 +61,7 @@ TEST_F(MeshLooksTest, AnswersReachTheirCallers) {
   EXPECT_THAT(heard_, ElementsAre("1 of b", "2 of b"));
 }
 
-TEST_F(MeshLooksTest, AnOlderVersionIsNotAsked) {
+TEST_F(MeshLooksTest, ANodeThatAnswersNoQuestionsIsNotAsked) {
   EXPECT_FALSE(StatusOf("a", "c").answers_looks);
   Ask("c", "1");
   Ask("nobody", "1");

@@ -27,7 +27,7 @@ class LonePeer : public MeshTest {
     peer::v1::ControlFrame frame;
     peer::v1::Hello& hello = *frame.mutable_hello();
     hello.set_min_version(1);
-    hello.set_max_version(1);
+    hello.set_max_version(2);
     hello.set_cluster_id("town");
     hello.set_to("a");
     hello.set_link_id(1);

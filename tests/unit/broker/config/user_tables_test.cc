@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "broker/config/environment.h"
 #include "broker/config/load.h"
 #include "broker/config/print.h"
 #include "broker/config/reload.h"
@@ -23,7 +24,7 @@ constexpr std::string_view kTwoTeams = R"(
 [[users]]
 name = "chat"
 certificate = "CN=chat, O=Example"
-groups = ["gateways"]
+roles = ["gateways"]
 publish = ["rooms.>", "glob:chat:room:*"]
 deny_publish = ["rooms.staff"]
 
@@ -31,7 +32,7 @@ deny_publish = ["rooms.staff"]
 name = "shop"
 subscribe = "orders.>"
 
-[[groups]]
+[[roles]]
 name = "gateways"
 subscribe = ["inbox.{user}"]
 )";
@@ -45,11 +46,11 @@ const std::vector<std::string>& Allowed(const GrantsConfig& grants, Right right)
   return grants.allow[static_cast<size_t>(right)];
 }
 
-TEST(UserTables, RolesHaveTwoSpellingsThatMayBeMixed) {
+TEST(UserTables, RolesAreReadAndPrinted) {
   const StatusOr<Config> config = LoadText(R"(
 [[roles]]
 name = "a"
-[[groups]]
+[[roles]]
 name = "b"
 publish = "b.>"
 [[roles]]
@@ -59,7 +60,7 @@ name = "new"
 roles = ["a", "b"]
 [[users]]
 name = "old"
-groups = ["c"]
+roles = ["c"]
 [[issuers]]
 issuer = "login"
 audience = "belfry"
@@ -73,13 +74,24 @@ roles = ["b"]
   EXPECT_THAT(config->users[0].groups, ElementsAre("a", "b"));
   EXPECT_THAT(config->users[1].groups, ElementsAre("c"));
   EXPECT_THAT(config->issuers[0].groups, ElementsAre("b"));
-  EXPECT_THAT(Print(*config), AllOf(HasSubstr("\n[[groups]]\n"), HasSubstr("\ngroups = [\"c\"]\n")))
-      << "as programs know it";
+  EXPECT_THAT(Print(*config), AllOf(HasSubstr("\n[[roles]]\n"), HasSubstr("\nroles = [\"c\"]\n")));
+}
 
-  EXPECT_THAT(UserErrorOf("[[users]]\nname = \"u\"\nroles = []\ngroups = []\n"),
-              StartsWith("belfry.toml:4: users.groups is the older spelling of users.roles"));
-  EXPECT_THAT(UserErrorOf("[[roles]]\nname = \"a\"\n[[groups]]\nname = \"a\"\n"),
-              HasSubstr("already appears on line 1"));
+TEST(UserTables, TheFormerNameOfRolesIsRefusedWithTheNewOne) {
+  EXPECT_EQ(UserErrorOf("[[groups]]\nname = \"a\"\n"),
+            "belfry.toml:1: [[groups]] is now called [[roles]]");
+  for (const std::string list : {"users", "issuers"}) {
+    EXPECT_EQ(UserErrorOf("[[" + list + "]]\ngroups = []\n"),
+              "belfry.toml:2: the key groups is now called roles");
+  }
+  const auto refusal_of = [](const std::string& variable) {
+    return MessageOf(RefuseRenamedVariables({&variable, 1}));
+  };
+  EXPECT_EQ(refusal_of("BELFRYD_GROUPS__0__NAME=a"),
+            "BELFRYD_GROUPS__0__NAME is now called BELFRYD_ROLES__0__NAME");
+  EXPECT_EQ(refusal_of("BELFRYD_USERS__2__GROUPS=a"),
+            "BELFRYD_USERS__2__GROUPS is now called BELFRYD_USERS__2__ROLES");
+  EXPECT_EQ(refusal_of("BELFRYD_USERS__2__ROLES=a"), "");
 }
 
 TEST(UserTables, AreReadAndPrinted) {
@@ -127,9 +139,8 @@ TEST(UserTables, ANameThatWouldReachFurtherIsRefused) {
   EXPECT_THAT(UserErrorOf("[[users]]\nname = \"a-b\"\npublish = [\"glob:inbox:{user}-*\"]\n"),
               AllOf(StartsWith("belfry.toml:1:"), HasSubstr("rename the user")));
   EXPECT_THAT(
-      UserErrorOf(
-          "[[groups]]\nname = \"g\"\nread = [\"glob:{user}-*\"]\n[[users]]\nname = \"a-b\"\n"
-          "groups = [\"g\"]\n"),
+      UserErrorOf("[[roles]]\nname = \"g\"\nread = [\"glob:{user}-*\"]\n[[users]]\nname = \"a-b\"\n"
+                  "roles = [\"g\"]\n"),
       AllOf(StartsWith("belfry.toml:4:"), HasSubstr("rename the user")));
 }
 

@@ -64,7 +64,7 @@ TEST_F(MemberMarksTest, WhatItKnowsOutlivesTheProcess) {
   EXPECT_FALSE(next.Meet(MemberAt(2, 6, 6)));
 }
 
-TEST_F(MemberMarksTest, AnOlderVersionHasNoMarks) {
+TEST_F(MemberMarksTest, ANodeWithoutReplicasHasNoMarks) {
   EXPECT_TRUE(marks_.Meet(MemberAt(1, 0, 0)));
   EXPECT_EQ(marks_.text(), "");
 }

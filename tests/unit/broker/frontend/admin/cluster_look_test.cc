@@ -51,7 +51,7 @@ struct Node {
   std::vector<std::unique_ptr<core::Session>> clients;
 };
 
-// "a" is asked. It can ask "b" and "c"; "old" is an older version, and there is no link to "gone".
+// "a" is asked. It can ask "b" and "c"; "new" is still joining, and there is no link to "gone".
 class ClusterLookTest : public testing::Test {
  protected:
   ClusterLookTest() {
@@ -59,7 +59,7 @@ class ClusterLookTest : public testing::Test {
     a().sources.peers = [] {
       std::vector<cluster::PeerStatus> peers(4);
       for (size_t i = 0; i < 4; ++i) {
-        peers[i].node_id = std::array{"b", "c", "old", "gone"}[i];
+        peers[i].node_id = std::array{"b", "c", "new", "gone"}[i];
         peers[i].answers_looks = i < 2;
         peers[i].sending = i < 3 ? cluster::LinkState::kUp : cluster::LinkState::kDown;
       }
@@ -118,11 +118,11 @@ TEST_F(ClusterLookTest, ATopicIsTheSumOfAllNodes) {
   const v1::TopicStatus square = find("town.square", Whose::kCluster);
   EXPECT_EQ(square.messages_in(), 6u);
   EXPECT_GT(square.last_published_unix_ms(), 0);
-  EXPECT_THAT(Missing(square), ElementsAre("old", "gone"));
+  EXPECT_THAT(Missing(square), ElementsAre("new", "gone"));
   EXPECT_EQ(find("town.hall", Whose::kCluster).messages_in(), 5u);
   silent_ = "b";
   EXPECT_EQ(find("town.square", Whose::kCluster).messages_in(), 1u);
-  EXPECT_THAT(Missing(find("town.square", Whose::kCluster)), ElementsAre("old", "gone", "b"));
+  EXPECT_THAT(Missing(find("town.square", Whose::kCluster)), ElementsAre("new", "gone", "b"));
 }
 
 TEST_F(ClusterLookTest, ASessionIsFoundWhereverItIs) {
@@ -166,7 +166,7 @@ TEST_F(ClusterLookTest, TheOverviewHasTheForemostOfAllNodes) {
   EXPECT_EQ(places, (std::map<std::string, std::string>{{"ann", "a"}, {"bob", "b"}}));
   ASSERT_THAT(lists.statuses(), SizeIs(3));
   EXPECT_EQ(lists.statuses(0).node_id(), "a");
-  EXPECT_THAT(Missing(lists), ElementsAre("old", "gone"));
+  EXPECT_THAT(Missing(lists), ElementsAre("new", "gone"));
 }
 
 TEST_F(ClusterLookTest, ASilentNodeIsMissingAndNamedOnce) {
@@ -175,7 +175,7 @@ TEST_F(ClusterLookTest, ASilentNodeIsMissingAndNamedOnce) {
   b().Publish("town.square", 1);
   const v1::Overview lists = Gather();
   EXPECT_THAT(lists.busiest_topics(), SizeIs(1));
-  EXPECT_THAT(Missing(lists), ElementsAre("old", "gone", "c"));
+  EXPECT_THAT(Missing(lists), ElementsAre("new", "gone", "c"));
 }
 
 // Page by page, as a list of topics asks.

@@ -16,7 +16,7 @@ constexpr RelayState kStandby;
 constexpr RelayState kConnecting = {.chosen = true};
 constexpr RelayState kWorking = {.chosen = true, .working = true};
 
-std::vector<cluster::PeerStatus> Peer(const std::string& node_id, std::optional<RelayState> relay,
+std::vector<cluster::PeerStatus> Peer(const std::string& node_id, RelayState relay,
                                       bool takes_clients = true) {
   cluster::PeerStatus peer;
   peer.node_id = node_id;
@@ -64,11 +64,6 @@ TEST(RelayChoice, ANodeWithoutItsUpstreamGivesWayUnlessAllLackIt) {
   EXPECT_TRUE(ShouldRelay({"b", true, kStandby}, Peer("a", kCutOff)));
   EXPECT_FALSE(ShouldRelay({"a", true, kCutOff}, Peer("b", kStandby)));
   EXPECT_TRUE(ShouldRelay({"a", true, kCutOff}, Peer("b", RelayState{.upstream_away = true})));
-}
-
-TEST(RelayChoice, BesideAnOlderReleaseTheFirstIdRelays) {
-  EXPECT_FALSE(ShouldRelay({"b", true, kWorking}, Peer("a", std::nullopt)));
-  EXPECT_TRUE(ShouldRelay({"a", true, kStandby}, Peer("b", std::nullopt)));
 }
 
 }  // namespace

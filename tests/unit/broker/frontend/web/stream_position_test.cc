@@ -205,22 +205,7 @@ TEST(StreamPosition, OnlyAFullIdHasTheSweep) {
   EXPECT_TRUE(start.others_from_earliest);
 }
 
-TEST(StreamId, OfAnEarlierReleaseStillResumes) {
-  v1::SubscribeBatch batch;
-  batch.add_subscriptions()->mutable_start()->set_now(true);
-  v1::TopicPosition& topic =
-      *batch.add_subscriptions()->mutable_start()->mutable_resume()->add_topics();
-  topic.mutable_next()->set_epoch(3);
-  topic.mutable_next()->set_offset(31);
-  const Resume resume =
-      ParseStreamId(absl::WebSafeBase64Escape(batch.SerializeAsString()), kTwo).value();
-  EXPECT_TRUE(resume.has_hole);
-  EXPECT_FALSE(resume.starts[0]);
-  EXPECT_EQ(resume.starts[1]->topics.at(0).topic, "b");
-  EXPECT_EQ(resume.starts[1]->topics.at(0).next, (core::Position{3, 31}));
-  EXPECT_FALSE(ParseStreamId("begin", kTwo)->has_hole);
-  EXPECT_TRUE(ParseStreamId("live", kTwo)->has_hole);
-}
+TEST(StreamId, OfLiveTopicsHasAHole) { EXPECT_TRUE(ParseStreamId("live", kTwo)->has_hole); }
 
 TEST(StreamId, OfAPublishIsKnownAsSuch) {
   EXPECT_EQ(ParseStreamId("abc-41", kTwo)->after_message, (core::Position{0xabc, 41}));
