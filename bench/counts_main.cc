@@ -69,7 +69,7 @@ class BelfryClients final : public Clients {
     }
     return ConnectBelfry(options, std::move(client_options));
   }
-  static void OnResult(const PublishOutcome& outcome) {
+  static void OnResult(const PublishResult& outcome) {
     Require(outcome.ok(), "a publish failed");
     ++arrivals;
   }

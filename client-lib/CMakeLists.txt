@@ -86,7 +86,7 @@ belfry_library(belfry_client_core
   DEPS belfry_common belfry_topic belfry_wire belfry_rpc belfry_client_proto ${CMAKE_DL_LIBS})
 target_include_directories(belfry_client_core PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/include" "${client_headers}")
 
-add_library(belfry_client SHARED src/older_libstdcxx.cc src/on_load.cc src/released_calls.cc src/version.cc)
+add_library(belfry_client SHARED src/older_libstdcxx.cc src/on_load.cc src/version.cc)
 add_library(belfry::client ALIAS belfry_client)
 target_include_directories(belfry_client
   PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include;${client_headers}>")
@@ -94,9 +94,9 @@ target_compile_features(belfry_client PUBLIC cxx_std_20)
 target_link_libraries(belfry_client PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,belfry_client_core>" belfry_warnings)
 set_target_properties(belfry_client PROPERTIES
   LINKER_LANGUAGE CXX
-  VERSION "${PROJECT_VERSION}"
-  # The name of the first release: programs that were linked with any release load this one.
-  SOVERSION 0.1
+  # Until 1.0, structs grow with each minor version. The file has no longer name, because 0.6.0 installed
+  # libbelfry_client.so.0.6.0 under the soname 0.1, and its programs must not load this one.
+  SOVERSION "${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}"
   EXPORT_NAME client
   LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/belfry_client.map")
 target_link_options(belfry_client PRIVATE

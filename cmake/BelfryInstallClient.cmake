@@ -23,9 +23,8 @@ if(protobuf_kind STREQUAL "STATIC_LIBRARY")
   set(shared_protobuf_version "")
 endif()
 configure_file("${CMAKE_CURRENT_LIST_DIR}/belfry-config.cmake.in" "${PROJECT_BINARY_DIR}/belfry-config.cmake" @ONLY)
-# Every version keeps the interface of the earlier ones.
 write_basic_package_version_file("${PROJECT_BINARY_DIR}/belfry-config-version.cmake"
-  VERSION "${PROJECT_VERSION}" COMPATIBILITY SameMajorVersion)
+  VERSION "${PROJECT_VERSION}" COMPATIBILITY SameMinorVersion)
 install(FILES "${PROJECT_BINARY_DIR}/belfry-config.cmake"
   "${PROJECT_BINARY_DIR}/belfry-config-version.cmake" "${CMAKE_CURRENT_LIST_DIR}/belfry-grpc.cmake"
   DESTINATION "${package_dir}" COMPONENT client)

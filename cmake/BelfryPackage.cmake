@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Debian packages, made by `./dev package`:
 #   belfry               broker, command, systemd unit, manual pages, completion, configuration
-#   libbelfry-client0.1  the client library, for programs that run; named after its soname, so that several may be installed
+#   libbelfry-client0.N  the client library, for programs that run; named after its soname, so that several may be installed
 #   libbelfry-dev        what programs are built with: its headers, .proto files, CMake and pkg-config files
 
 # What is in the packages alone. The command uses the client library, and has a copy of its own there, so that the
@@ -58,9 +58,6 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
   "The client library: what programs load that publish to a Belfry broker and receive from it.")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA "${PROJECT_BINARY_DIR}/packaging/shlibs")
-# 0.1.0 of libbelfry-dev had the library, too.
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_BREAKS "libbelfry-dev (<< ${PROJECT_VERSION})")
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_REPLACES "libbelfry-dev (<= ${PROJECT_VERSION})")
 set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME libbelfry-dev)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_DEPENDS "${library_package} (= ${PROJECT_VERSION})")
 set(CPACK_DEBIAN_CLIENT_PACKAGE_SECTION libdevel)

@@ -51,22 +51,22 @@ class BelfryReplaySystem::Wire final : public DurableWire {
     }
     // Small enough to need no allocation in a std::function.
     client_->Publish(topics_[topic], payload, options,
-                     [this, number](const PublishOutcome& outcome) { Take(number, outcome); });
+                     [this, number](const PublishResult& outcome) { Take(number, outcome); });
   }
 
   void Await(uint64_t settled) override { settlements_.Await(settled, kAwaitStep); }
 
  private:
-  void Take(uint64_t number, const PublishOutcome& outcome) {
+  void Take(uint64_t number, const PublishResult& outcome) {
     switch (outcome.kind) {
-      case PublishOutcome::Kind::kOk:
+      case PublishResult::Kind::kOk:
         return settlements_.Settle(number, Settled::kOk);
-      case PublishOutcome::Kind::kFailed:
+      case PublishResult::Kind::kFailed:
         if (outcome.error.code == Error::kNoReplay) {
           settlements_.Refuse(WhatToConfigure(topics_[0]));
         }
         return settlements_.Settle(number, Settled::kFailed);
-      case PublishOutcome::Kind::kUnknown:
+      case PublishResult::Kind::kUnknown:
         return settlements_.Settle(number, Settled::kUnknown);
     }
   }
@@ -139,12 +139,13 @@ void BelfryReplaySystem::GetValues(Client& client, ReadTally& tally) const {
   options.start = Start::State();
   const uint32_t publishers = std::max(1U, plan_->load().publishers);
   for (uint64_t next = 0; next < tally.wanted();) {
-    std::vector<std::string> keys;
-    for (; keys.size() < values_.get_batch && next < tally.wanted(); ++next) {
-      keys.push_back(plan_->KeyOf(static_cast<uint32_t>(next % publishers), next / publishers));
+    options.keys.clear();
+    for (; options.keys.size() < values_.get_batch && next < tally.wanted(); ++next) {
+      options.keys.push_back(
+          plan_->KeyOf(static_cast<uint32_t>(next % publishers), next / publishers));
     }
     const FetchResult result =
-        client.FetchKeys(plan_->name(), keys, options, [&](const Message& message) {
+        client.Fetch(plan_->name(), options, [&](const Message& message) {
           tally.Take(message.payload());
           return true;
         });

@@ -36,17 +36,17 @@ class BelfrySystem::Wire final : public PublishWire {
     // Small enough to need no allocation in a std::function.
     client_->Publish(topics_[topic], payload, options_,
                      [this, counts = measured ? int64_t{plan_.SubscribersOf(topic)}
-                                              : -1](const PublishOutcome& outcome) {
+                                              : -1](const PublishResult& outcome) {
                        if (counts < 0) return;
                        switch (outcome.kind) {
-                         case PublishOutcome::Kind::kOk:
+                         case PublishResult::Kind::kOk:
                            ++ok_;
                            expected_ += static_cast<uint64_t>(counts);
                            break;
-                         case PublishOutcome::Kind::kFailed:
+                         case PublishResult::Kind::kFailed:
                            ++failed_;
                            break;
-                         case PublishOutcome::Kind::kUnknown:
+                         case PublishResult::Kind::kUnknown:
                            ++unknown_;
                            break;
                        }

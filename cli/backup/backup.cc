@@ -117,7 +117,7 @@ class Backup {
   Progress progress_{clock_, Progress::ForPeople(global_)};
   // The newest settings that any node has sent.
   std::optional<Settings> settings_;
-  // Nullopt if the node that was asked runs an older version.
+  // Of a cluster's backup.
   std::optional<v1::BackupPiece> group_state_;
   // The names of parts (BackupPart).
   std::set<std::string> received_parts_;
@@ -146,7 +146,6 @@ Status Backup::TakeGroupState(Admin& admin) {
       group_state_ = *std::move(state);
       return {};
     }
-    if (state.status().code() == StatusCode::kUnimplemented) return {};
     if (state.status().code() != StatusCode::kUnavailable)
       return Unavailable(AdminProblem(state.status()));
     if (clock_.Now() >= deadline) {
@@ -209,7 +208,6 @@ Status Backup::Take(const std::vector<std::string>& servers, bool cluster) {
   }
   bool has_begun = false;
   std::set<std::string> repeated;
-  bool is_old = cluster;
   std::string node;
   Status taken;
   Settings settings;
@@ -218,18 +216,17 @@ Status Backup::Take(const std::vector<std::string>& servers, bool cluster) {
     has_begun = has_begun || !piece.has_share() || !piece.share().parts().empty();
     const size_t store = piece.file().find("/db/");
     if (piece.has_share()) {
-      is_old = false;
       settings.version = piece.share().settings_version();
       taken = TakeShare(piece.share(), repeated);
-    } else if (!is_old && piece.file() == kSettings) {
+    } else if (piece.file() == kSettings) {
       if (!settings.file) settings.file.emplace();
       settings.file->append(piece.bytes());
-    } else if (!is_old && !repeated.contains(piece.file().substr(0, store))) {
+    } else if (!repeated.contains(piece.file().substr(0, store))) {
       taken = copy_.Append(piece.file(), piece.bytes(), servers.front());
       if (store != std::string::npos) stores_.insert(piece.file().substr(0, store));
     }
     progress_.Show([&] { return fmt::format("received {}", BytesText(copy_.bytes())); });
-    return taken.ok() && failure_.ok() && !is_old && !interrupt_.Ending();
+    return taken.ok() && failure_.ok() && !interrupt_.Ending();
   };
   const Status sent = (*admin)->Backup(request, global_.timeout, &node, take);
   const MutexLock lock(mutex_);
@@ -247,12 +244,6 @@ Status Backup::Take(const std::vector<std::string>& servers, bool cluster) {
     if (!cluster) return Unavailable(problem_);
     problem_ = fmt::format("{}: {}", node.empty() ? servers.front() : "node " + name, problem_);
     return {};
-  }
-  if (is_old) {
-    return Unavailable(
-        fmt::format("node {} runs an older version that can only back up its own topics; upgrade "
-                    "it, or add --local",
-                    name));
   }
   if (first_node_.empty()) first_node_ = node;
   nodes_.insert(node);
@@ -368,19 +359,10 @@ Status Backup::Finish() {
 }
 
 int Backup::Report(const BackupCommand& command) const {
-  // A single store is copied at one instant.
-  const bool groups_consistent = group_state_ || stores_.size() == 1;
-  if (!groups_consistent) {
-    Remark(fmt::format(
-        "warning: node {} runs an older version, so consumer groups in this backup may count jobs "
-        "as done whose results it lacks; stop the workers during a backup, or upgrade",
-        TerminalText(first_node_)));
-  }
   if (global_.json) {
     JsonObject json;
     json.Text("node", first_node_);
     if (!command.local) json.Number("nodes", nodes_.size()).Number("topics", topics_);
-    if (!groups_consistent) json.Bool("groups_may_be_ahead", true);
     json.Text("folder", command.folder)
         .Number("files", copy_.files())
         .Number("bytes", copy_.bytes());

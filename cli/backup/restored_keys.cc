@@ -34,7 +34,7 @@ bool RestoredKeys::MayHaveExpired(const Message& message) const {
   return keys_.at(std::string(message.key())).expires;
 }
 
-void RestoredKeys::OnPublished(const Message& message, const PublishOutcome& outcome,
+void RestoredKeys::OnPublished(const Message& message, const PublishResult& outcome,
                                bool is_removal) {
   Last& last = keys_[std::string(message.key())];
   if (!outcome.ok()) last.awaited = kNewerUid;

@@ -31,7 +31,7 @@ class RestoredKeys {
   // Returns true if the broker's entry for the key came from this backup, but may have expired
   // since.
   bool MayHaveExpired(const Message& message) const;
-  void OnPublished(const Message& message, const PublishOutcome& outcome, bool is_removal);
+  void OnPublished(const Message& message, const PublishResult& outcome, bool is_removal);
   // Call with each message that the broker has stored since OnBrokerMessage, in order.
   void OnLaterMessage(const Message& message);
   // Returns the keys that were restored after an application deleted them, each with the condition

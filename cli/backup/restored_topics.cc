@@ -162,7 +162,7 @@ StatusOr<RestoredTopics::Found> RestoredTopics::Classify(const std::string& topi
   // Unlike the earliest offset, this also gives the end of a log that has no messages left.
   options.start = Start::AtOffset(0);
   options.max_messages = 1;
-  options.patience = Millis(global_.timeout);
+  options.timeout = Millis(global_.timeout);
   std::optional<Message> first;
   const FetchResult result = broker_->Fetch(topic, options, [&first](const Message& message) {
     first = message;
@@ -239,7 +239,7 @@ Status RestoredTopics::Check() {
 bool RestoredTopics::AwaitPublishes(Topic& topic, size_t left) {
   for (; outcomes_.size() > left; outcomes_.pop_front()) {
     Publishing& oldest = outcomes_.front();
-    PublishOutcome outcome = oldest.outcome.get();
+    PublishResult outcome = oldest.outcome.get();
     if (oldest.is_conditional) {
       keys_->OnPublished(oldest.message, outcome, oldest.is_removal);
       busy_keys_.erase(std::string(oldest.message.key()));
@@ -259,7 +259,7 @@ StatusOr<bool> RestoredTopics::ReadBroker(const Topic& topic) {
   present_.clear();
   keys_.emplace();
   FetchOptions options;
-  options.patience = Millis(global_.timeout);
+  options.timeout = Millis(global_.timeout);
   std::optional<uint64_t> floor;
   bool has_restored = false;
   const auto note_key = [&](const Message& message) {
@@ -298,7 +298,7 @@ void RestoredTopics::CatchUp(Topic& topic) {
   if (!keys_) return;
   FetchOptions options;
   options.start = Start::AtOffset(read_to_);
-  options.patience = Millis(global_.timeout);
+  options.timeout = Millis(global_.timeout);
   const FetchResult result = broker_->Fetch(topic.name, options, [this](const Message& message) {
     if (!message.key().empty()) keys_->OnLaterMessage(message);
     return true;
@@ -310,7 +310,7 @@ void RestoredTopics::CatchUp(Topic& topic) {
     removal.ack = AckLevel::kStored;
     removal.key = key;
     removal.headers.emplace_back(kValueIfHeader, condition);
-    const PublishOutcome outcome = broker_->Publish(topic.name, "", removal).get();
+    const PublishResult outcome = broker_->Publish(topic.name, "", removal).get();
     if (outcome.ok()) {
       --topic.published;
       ++topic.superseded;
@@ -338,11 +338,11 @@ void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool w
     return broker_->Publish(message.topic(), payload,
                             OptionsOf(message, has_expired, only_if, global_.timeout));
   };
-  std::future<PublishOutcome> outcome = publish(*condition);
+  std::future<PublishResult> outcome = publish(*condition);
   if (is_conditional && keys_->MayHaveExpired(message)) {
-    PublishOutcome first = outcome.get();
+    PublishResult first = outcome.get();
     const bool has_no_entry = first.error.code == Error::kConditionFailed && !first.position;
-    std::promise<PublishOutcome> known;
+    std::promise<PublishResult> known;
     known.set_value(std::move(first));
     outcome = has_no_entry ? publish("absent") : known.get_future();
   }
@@ -378,7 +378,7 @@ Status RestoredTopics::Publish(Topic& topic) {
     return AwaitPublishes(topic, kWindow) && !interrupt_.Ending();
   };
   FetchOptions options;
-  options.patience = Millis(global_.timeout);
+  options.timeout = Millis(global_.timeout);
   // Key-value entries remain after retention has removed their messages from the log.
   options.start = Start::State();
   FetchResult result;

@@ -59,7 +59,7 @@ class RestoredTopics {
   };
   struct Publishing {
     Message message;
-    std::future<PublishOutcome> outcome;
+    std::future<PublishResult> outcome;
     // Set if the message has no payload, and so removes its key's entry.
     bool is_removal = false;
     bool is_conditional = false;

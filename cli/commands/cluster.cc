@@ -169,7 +169,6 @@ StatusOr<Remaining> AwaitLeaving(Admin& admin, Duration at_most, Duration patien
     for (const char* client : {"subscribe-call", "console"}) {
       v1::ListSessionsRequest request;
       request.set_client(client);
-      // Older nodes ignore the name.
       const auto take = [&](const v1::SessionStatus& one) {
         left.streams += one.client_id() == client ? 1 : 0;
         return true;
@@ -434,12 +433,7 @@ int RunClusterCopies(const GlobalOptions& global, const ClusterCopiesCommand& co
   const auto admin = Admin::Create(global);
   if (!admin.ok()) return Fail(MessageOf(admin.status()));
   v1::ChangeNodesRequest request;
-  // Earlier releases know no other number.
-  if (command.copies == 3) {
-    request.set_confirm_format(true);
-  } else {
-    request.set_copies(static_cast<uint32_t>(command.copies));
-  }
+  request.set_copies(static_cast<uint32_t>(command.copies));
   const auto nodes = (*admin)->ChangeNodes(request, std::max(global.timeout, kMovePatience));
   if (!nodes.ok()) return Fail(AdminProblem(nodes.status()));
   JsonObject json;

@@ -117,9 +117,10 @@ int FetchRun::Run() {
   options.start = command_.from;
   options.to_offset = command_.to_offset;
   options.max_messages = static_cast<uint32_t>(command_.count.value_or(0));
-  options.patience = Millis(global_.timeout);
+  options.timeout = Millis(global_.timeout);
   const auto print = [this](const Message& message) { return OnMessage(message); };
-  const auto on_gap = [this](const Gap& gap) {
+  options.keys = command_.keys;
+  options.on_gap = [this](const Gap& gap) {
     if (!Show(gap)) output_failed_ = true;
     for (const TopicGap& topic : gap.topics) next_ = topic.to_offset;
   };
@@ -127,10 +128,8 @@ int FetchRun::Run() {
   const FetchResult result =
       command_.before ? client->FetchBefore(command_.topic, *command_.before,
                                             command_.count ? options.max_messages : kPageMessages,
-                                            print, command_.keys, options.patience)
-      : command_.keys.empty()
-          ? client->Fetch(command_.topic, options, print, on_gap)
-          : client->FetchKeys(command_.topic, command_.keys, options, print, on_gap);
+                                            print, command_.keys, options.timeout)
+                      : client->Fetch(command_.topic, options, print);
   // Of the end nothing may be left.
   if (result.next && next_ && result.next->offset > *next_ &&
       !OnHole(*next_, result.next->offset)) {

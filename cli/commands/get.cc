@@ -87,7 +87,7 @@ bool GetRun::Print(const Message& message) {
   return !is_due || PrintWaiting();
 }
 
-// Returns no holders if the broker is too old to report them.
+// Returns no holders if the broker does not report them.
 std::multimap<std::string, v1::SubscriptionStatus> GetRun::FindHolders() {
   std::multimap<std::string, v1::SubscriptionStatus> found;
   if (request_.holders().empty()) return found;
@@ -130,15 +130,14 @@ int GetRun::Run() {
   if (client == nullptr) return Fail(TerminalText(wrong.text) + "; see belfry --help");
   FetchOptions options;
   options.start = Start::State();
-  options.patience = Millis(global_.timeout);
+  options.timeout = Millis(global_.timeout);
   const auto print = [this](const Message& message) { return Print(message); };
   FetchResult result;
   if (command_.count) {
-    const auto count = client->Count(command_.topic, &result.error, options.patience);
+    const auto count = client->Count(command_.topic, &result.error, options.timeout);
     if (count) output_failed_ = !printer_.Buffer(CountLine(*count, global_.json));
-  } else if (command_.key) {
-    result = client->FetchKeys(command_.topic, {*command_.key}, options, print);
   } else {
+    if (command_.key) options.keys = {*command_.key};
     result = client->Fetch(command_.topic, options, print);
   }
   if (!PrintWaiting() || !printer_.Flush()) return Fail(kCannotWrite);

@@ -29,7 +29,7 @@ void FillSettings(const GroupSettings& given, v1::GroupSettings& settings) {
     return static_cast<uint64_t>(time.count());
   };
   if (given.deadline) settings.set_deadline_ms(ms(*given.deadline));
-  if (given.tries) settings.set_tries(*given.tries);
+  if (given.max_attempts) settings.set_tries(*given.max_attempts);
   if (given.backoff) settings.set_backoff_ms(ms(*given.backoff));
   if (given.dead_letter) settings.set_dead_letter(*given.dead_letter);
   if (given.order_by_key) settings.set_order_by_key(*given.order_by_key);

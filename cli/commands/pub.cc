@@ -41,9 +41,9 @@ class PubRun {
   int Finish(const std::string& text_problem = "");
   // What is typed, and its outcomes, must not be written over.
   static Progress::Write ProgressFor(const GlobalOptions& global, const PubCommand& command);
-  void Note(const PublishOutcome& outcome);
+  void Note(const PublishResult& outcome);
   // Reports the first line of each run of failures at once, since the input may never end.
-  void NoteLine(PublishOutcome outcome, uint64_t number);
+  void NoteLine(PublishResult outcome, uint64_t number);
   void Print(std::string_view line);
 
   const GlobalOptions& global_;
@@ -86,7 +86,7 @@ void PubRun::SetKeyOf(uint64_t number, PublishOptions& options) const {
 }
 
 int PubRun::PublishOne(std::string_view payload) {
-  PublishOutcome outcome = client_->Publish(command_.topic, payload, OptionsOf(true)).get();
+  PublishResult outcome = client_->Publish(command_.topic, payload, OptionsOf(true)).get();
   const std::string problem = last_reason_.OfPublish(global_, outcome, OutcomeProblem(outcome));
   if (global_.json) {
     Print(OutcomeJson(outcome, std::nullopt));
@@ -101,12 +101,12 @@ void PubRun::Print(std::string_view line) {
   if (!printer_.Line(line)) output_failed_ = true;
 }
 
-void PubRun::Note(const PublishOutcome& outcome) {
+void PubRun::Note(const PublishResult& outcome) {
   const MutexLock lock(mutex_);
   summary_.Add(outcome);
 }
 
-void PubRun::NoteLine(PublishOutcome outcome, uint64_t number) {
+void PubRun::NoteLine(PublishResult outcome, uint64_t number) {
   const MutexLock lock(mutex_);
   summary_.Add(outcome);
   const bool was_failing = std::exchange(is_failing_, !outcome.ok());
@@ -123,7 +123,7 @@ int PubRun::PublishCount(std::string_view payload) {
   for (uint64_t i = 0; i < command_.count; ++i) {
     SetKeyOf(i + 1, options);
     client_->Publish(command_.topic, payload, options,
-                     [this](const PublishOutcome& outcome) { Note(outcome); });
+                     [this](const PublishResult& outcome) { Note(outcome); });
     progress_.Show(
         [&] { return ProgressText("published", i + 1, command_.count, clock_.Now() - start_); });
   }
@@ -136,7 +136,7 @@ int PubRun::PublishLines() {
   std::string line;
   for (uint64_t number = 1; lines.Next(line); ++number) {
     SetKeyOf(number, options);
-    client_->Publish(command_.topic, line, options, [this, number](const PublishOutcome& outcome) {
+    client_->Publish(command_.topic, line, options, [this, number](const PublishResult& outcome) {
       NoteLine(outcome, number);
       if (global_.json) Print(OutcomeJson(outcome, number));
     });

@@ -12,8 +12,8 @@
 namespace belfry::cli {
 namespace {
 
-AddOutcome Change(Client& client, const PutCommand& command, const std::string& value,
-                  const PutOptions& options) {
+AddResult Change(Client& client, const PutCommand& command, const std::string& value,
+                 const PutOptions& options) {
   if (command.add) return client.Add(command.topic, command.key, *command.add, options).get();
   return {client.Put(command.topic, command.key, value, options).get(), {}};
 }
@@ -35,7 +35,7 @@ int RunPut(const GlobalOptions& global, const PutCommand& command) {
   LastReason last_reason;
   const std::unique_ptr<Client> client = PatientClient(global, last_reason);
   if (client == nullptr) return 1;
-  AddOutcome outcome = Change(*client, command, value, options);
+  AddResult outcome = Change(*client, command, value, options);
   const std::string problem =
       last_reason.OfPublish(global, outcome, ChangeProblem(command, outcome));
   if ((global.json || outcome.ok()) &&

@@ -190,7 +190,7 @@ WorkOptions SubRun::WorkerOptions() {
 
 void SubRun::OnWork(const Message& message) {
   MessageFields fields = FieldsOf(message);
-  fields.tries = message.tries();
+  fields.tries = message.attempt();
   // Not buffered, because the message is done when this returns.
   const bool printed = printer_.Line(global_.json ? MessageJson(fields)
                                                   : MessageLine(fields, command_.form, style_));

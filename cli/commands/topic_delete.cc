@@ -31,8 +31,6 @@ StatusOr<bool> SeesAll(Admin& admin, const TopicDeleteCommand& command, Duration
     return admin.CheckRight({.user = "", .right = right, .topic = filter}, patience);
   };
   const auto inspects = may("operate");
-  // A broker that lacks this call has no users.
-  if (inspects.status().code() == StatusCode::kUnimplemented) return true;
   if (!inspects.ok()) return inspects.status();
   if (inspects->allowed()) return true;
   const auto deletes = may("administer");

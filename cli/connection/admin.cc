@@ -411,7 +411,8 @@ v1::ListTopicsRequest TopicsMatching(const std::string& filter, bool is_glob) {
   return request;
 }
 
-// An older broker ignores `glob`, `after` and `client`, and lists more than was asked for.
+// Commands delete and kick what these two list, and a broker ignores a field that it does not know.
+// So the selection is checked here, too.
 Status Admin::ListTopics(const v1::ListTopicsRequest& request, Duration patience,
                          const Take<v1::TopicStatus>& take) {
   return AskList<v1::TopicStatus>(

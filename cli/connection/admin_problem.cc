@@ -79,7 +79,9 @@ std::string AdminProblem(const Status& status) {
     case StatusCode::kUnimplemented:
       if (text.find("; ") != std::string::npos) return text;
       return fmt::format(
-          "the broker does not support this request ({}); it may be older than this command", text);
+          "the broker does not support this request ({}); it may be older than this command. "
+          "Upgrade a cluster before 0.6 through 0.6, or with all nodes stopped",
+          text);
     case StatusCode::kUnauthenticated:
       return WithAdvice(text, kLoginAdvice);
     case StatusCode::kPermissionDenied:

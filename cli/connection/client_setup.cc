@@ -51,11 +51,11 @@ bool LastReason::Hopeless() const {
          (reason_.code == Error::kUnauthenticated || reason_.code == Error::kUnsupported);
 }
 
-std::string LastReason::OfPublish(const GlobalOptions& global, PublishOutcome& outcome,
+std::string LastReason::OfPublish(const GlobalOptions& global, PublishResult& outcome,
                                   const std::string& problem) const {
   // It was never sent, and has nothing to blame but the connection.
   const bool never_sent =
-      outcome.kind == PublishOutcome::Kind::kFailed &&
+      outcome.kind == PublishResult::Kind::kFailed &&
       (outcome.error.code == Error::kTimeout || outcome.error.code == Error::kClientClosed);
   if (!never_sent) return problem;
   outcome.error.text = Explain(global);

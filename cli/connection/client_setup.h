@@ -30,7 +30,7 @@ class LastReason {
   bool Hopeless() const;
   // What to say of a message that was not published: `problem`, or why there was no connection for
   // it. Then that becomes the outcome's text, too.
-  std::string OfPublish(const GlobalOptions& global, PublishOutcome& outcome,
+  std::string OfPublish(const GlobalOptions& global, PublishResult& outcome,
                         const std::string& problem) const;
 
  private:

@@ -385,7 +385,7 @@ void AddRequests(CLI::App& app, Parsed& parsed) {
 
 Status CheckGroupSet(const GroupCommand& set) {
   const GroupSettings& given = set.settings;
-  if (set.filter.empty() && !set.skip_damaged && !given.deadline && !given.tries &&
+  if (set.filter.empty() && !set.skip_damaged && !given.deadline && !given.max_attempts &&
       !given.backoff && !given.dead_letter && !given.order_by_key && !given.expire_after) {
     return InvalidArgument("nothing to set; see belfry group set --help");
   }
@@ -396,7 +396,7 @@ void AddGroupSettings(const CommandOptions& options, GroupSettings& settings) {
   options.Add("--deadline", "DUR", settings.deadline, Milliseconds(false),
               "redeliver messages that are not acknowledged within this time (default 30s)");
   options.AddNumber(
-      "--max-attempts,--tries", settings.tries, {uint32_t{0}, UINT32_MAX},
+      "--max-attempts", settings.max_attempts, {uint32_t{0}, UINT32_MAX},
       "delivery attempts before a message is dead-lettered (default 5; 0 for no limit)");
   options.Add("--backoff", "DUR", settings.backoff, Milliseconds(true),
               "wait before the first redelivery; doubles with each attempt (default 1s)");
@@ -574,9 +574,6 @@ void AddNodes(CLI::App& app, Parsed& parsed) {
       .Add("N", "1|3|5", copies.Fill<ClusterCopiesCommand>().copies, ParseReplicas,
            "replication factor: 1, 3 or 5; each replica is on a different node")
       ->required();
-  const CommandOptions confirm(*cluster, parsed, "confirm-format",
-                               "same as belfry cluster replicas 3", kClusterConfirmHelp);
-  confirm.Fill<ClusterCopiesCommand>();
   const CommandOptions balance(*cluster, parsed, "balance",
                                "wait until replicas and leaders are balanced across the nodes",
                                kClusterBalanceHelp);
@@ -615,7 +612,7 @@ void AddWait(CLI::App& app, Parsed& parsed) {
   CLI::Option* subscribers = options.Add("--subscribers", "TOPIC=N", wait.subscribers, parse,
                                          "wait until TOPIC has at least N subscribers");
   options
-      .AddFlag("--replicas,--copies", wait.copies,
+      .AddFlag("--replicas", wait.copies,
                "also wait until the replicas on every node are in sync")
       ->excludes(subscribers);
   options.AddFlag("--literal", "treat TOPIC as a literal name, even if it contains * or >");

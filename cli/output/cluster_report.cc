@@ -175,7 +175,7 @@ MissingLinks LinksBetweenOthers(const v1::ListNodesResponse& cluster,
   for (const v1::ClusterNode& node : cluster.nodes()) {
     if (node.state() == "up" || node.state() == "drained") up.insert(node.node_id());
   }
-  // One end may notice a cut before the other, or be too old to report it.
+  // One end may notice a cut before the other.
   std::set<std::pair<std::string, std::string>> cuts;
   for (const v1::NodeStatus& node : overview.statuses()) {
     for (const std::string& other : node.unlinked_nodes()) {

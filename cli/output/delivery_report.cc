@@ -20,11 +20,6 @@ std::string NearFilterJson(const v1::NearFilter& near) {
       .Line();
 }
 
-// Brokers before 0.6 do not set the flag.
-bool IsUncertain(const v1::DeliveryVerdict& verdict) {
-  return verdict.uncertain() || verdict.reason() == "unknown" || verdict.reason() == "dropping";
-}
-
 }  // namespace
 
 std::vector<Table::Column> SubscriptionColumns() {
@@ -90,7 +85,7 @@ std::string DeliveryText(const WhyCommand& command, const v1::DeliveryVerdict& v
   const v1::SessionStatus& session = verdict.session();
   const std::string client =
       TerminalText(verdict.has_session() ? session.client_id() : command.client);
-  const bool is_unsure = IsUncertain(verdict);
+  const bool is_unsure = verdict.uncertain();
   const std::string answer = verdict.reason().empty() ? style.Green("yes")
                              : is_unsure              ? style.Yellow("maybe not")
                                                       : style.Red("no");
@@ -126,7 +121,7 @@ std::string DeliveryJson(const WhyCommand& command, const v1::DeliveryVerdict& v
       .Text("topic", command.topic)
       .Bool("reaches", verdict.reason().empty())
       .TextOrNull("reason", verdict.reason())
-      .Bool("uncertain", IsUncertain(verdict))
+      .Bool("uncertain", verdict.uncertain())
       .Text("explanation", verdict.explanation())
       .TextOrNull("fix", verdict.fix())
       .Raw("notes", JsonArray(verdict.notes(), JsonString))

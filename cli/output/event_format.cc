@@ -302,7 +302,7 @@ std::optional<std::string> AchievedName(AckLevel level) {
   return std::nullopt;
 }
 
-std::string OutcomeText(const PublishOutcome& outcome) {
+std::string OutcomeText(const PublishResult& outcome) {
   if (!outcome.ok()) return std::string(ToString(outcome.kind));
   const auto achieved = AchievedName(outcome.achieved);
   if (!achieved) return "ok: sent";
@@ -316,7 +316,7 @@ std::string OutcomeText(const PublishOutcome& outcome) {
   return text;
 }
 
-std::string OutcomeJson(const PublishOutcome& outcome, std::optional<uint64_t> line) {
+std::string OutcomeJson(const PublishResult& outcome, std::optional<uint64_t> line) {
   const auto achieved = outcome.ok() ? AchievedName(outcome.achieved) : std::nullopt;
   JsonObject json;
   json.Text("outcome", ToString(outcome.kind)).OptionalText("achieved", achieved);
@@ -337,12 +337,12 @@ std::string OutcomeJson(const PublishOutcome& outcome, std::optional<uint64_t> l
   return json.Line();
 }
 
-std::string OutcomeProblem(const PublishOutcome& outcome) {
+std::string OutcomeProblem(const PublishResult& outcome) {
   const std::string why = TerminalText(outcome.error.text);
   switch (outcome.kind) {
-    case PublishOutcome::Kind::kOk:
+    case PublishResult::Kind::kOk:
       return "";
-    case PublishOutcome::Kind::kFailed:
+    case PublishResult::Kind::kFailed:
       if (outcome.error.code == Error::kPermissionDenied) {
         return "not published: " + RightsProblem(why);
       }
@@ -352,7 +352,7 @@ std::string OutcomeProblem(const PublishOutcome& outcome) {
                       : IsSaidByBroker(outcome.error.code)
                           ? "publish it again later"
                           : "check that the broker is running at --server, then publish it again");
-    case PublishOutcome::Kind::kUnknown:
+    case PublishResult::Kind::kUnknown:
       return fmt::format("the message may or may not have been published: {}; {}", why,
                          "publish it again if it has an --idempotency-key, or if a duplicate is harmless");
   }

@@ -68,11 +68,11 @@ std::string NoticeJson(const Error& notice);
 
 // Unset for kNone: nothing is known to be achieved.
 std::optional<std::string> AchievedName(AckLevel level);
-std::string OutcomeText(const PublishOutcome& outcome);
+std::string OutcomeText(const PublishResult& outcome);
 // `line` is the number of the line of standard input, for --lines.
-std::string OutcomeJson(const PublishOutcome& outcome, std::optional<uint64_t> line);
+std::string OutcomeJson(const PublishResult& outcome, std::optional<uint64_t> line);
 // Empty if it is OK; otherwise what to say on stderr, without "belfry: ".
-std::string OutcomeProblem(const PublishOutcome& outcome);
+std::string OutcomeProblem(const PublishResult& outcome);
 
 // Microseconds since the epoch as RFC 3339 in UTC, to the microsecond.
 std::string Rfc3339(int64_t unix_us);

@@ -22,10 +22,6 @@ double UsedPart(const v1::NodeStatus& node) {
              : static_cast<double>(node.memory_used()) / static_cast<double>(node.memory_limit());
 }
 
-// A node of an older version does not count its cluster: it is there itself.
-uint32_t Nodes(const v1::NodeStatus& node) { return std::max(1u, node.cluster_nodes()); }
-uint32_t NodesUp(const v1::NodeStatus& node) { return std::max(1u, node.cluster_nodes_up()); }
-
 // Painted if there are any.
 std::string Loss(uint64_t count, std::string_view what, const Style& style) {
   const std::string text = fmt::format("{} {}", count, what);
@@ -116,10 +112,10 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
       fmt::format("node          {} at {}, version {}\n", style.Bold(TerminalText(node.node_id())),
                   TerminalText(server), TerminalText(node.version()));
   if (!node.cluster_id().empty()) {
-    const std::string up = fmt::format("{} of {} nodes up", NodesUp(node), Nodes(node));
+    const std::string up = fmt::format("{} of {} nodes up", node.cluster_nodes_up(), node.cluster_nodes());
     text += fmt::format("cluster       {}, {}\n", TerminalText(node.cluster_id()),
-                        Nodes(node) == 1               ? "single node"
-                        : NodesUp(node) == Nodes(node) ? up
+                        node.cluster_nodes() == 1               ? "single node"
+                        : node.cluster_nodes_up() == node.cluster_nodes() ? up
                                                        : style.Red(up));
   }
   text += fmt::format("state         {}, up {}\n",
@@ -170,8 +166,8 @@ std::string NodeJson(const v1::NodeStatus& node, const std::string& server,
   JsonObject json;
   json.Text("node", node.node_id())
       .Text("cluster", node.cluster_id())
-      .Number("cluster_nodes", Nodes(node))
-      .Number("cluster_nodes_up", NodesUp(node))
+      .Number("cluster_nodes", node.cluster_nodes())
+      .Number("cluster_nodes_up", node.cluster_nodes_up())
       .Text("server", server)
       .Text("version", node.version())
       .Bool("ready", node.ready())

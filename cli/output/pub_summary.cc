@@ -10,21 +10,21 @@
 
 namespace belfry::cli {
 
-void PubSummary::Add(const PublishOutcome& outcome) {
+void PubSummary::Add(const PublishResult& outcome) {
   if (!outcome.ok() && all_ok()) first_problem = outcome;
   const bool first = ok + failed + unknown == 0;
   const AckLevel level = outcome.ok() ? outcome.achieved : AckLevel::kNone;
   if (first || level != achieved) achieved = first ? level : AckLevel::kNone;
   switch (outcome.kind) {
-    case PublishOutcome::Kind::kOk:
+    case PublishResult::Kind::kOk:
       ++ok;
       idempotent += outcome.idempotent() ? 1 : 0;
       duplicates += outcome.duplicate() ? 1 : 0;
       break;
-    case PublishOutcome::Kind::kFailed:
+    case PublishResult::Kind::kFailed:
       ++failed;
       break;
-    case PublishOutcome::Kind::kUnknown:
+    case PublishResult::Kind::kUnknown:
       ++unknown;
       break;
   }

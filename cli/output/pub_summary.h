@@ -22,10 +22,10 @@ struct PubSummary {
   // What every message achieved; kNone if they differ, or one was not OK.
   AckLevel achieved = AckLevel::kNone;
   // The first outcome that was not OK.
-  PublishOutcome first_problem;
+  PublishResult first_problem;
   double seconds = 0;
 
-  void Add(const PublishOutcome& outcome);
+  void Add(const PublishResult& outcome);
   bool all_ok() const { return failed + unknown == 0; }
 };
 

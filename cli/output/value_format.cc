@@ -14,7 +14,7 @@ std::optional<std::string> IdOf(const std::optional<Position>& position) {
   return position ? std::optional(MessageId(*position)) : std::nullopt;
 }
 
-std::string ConditionProblem(const PutCommand& command, const PublishOutcome& outcome) {
+std::string ConditionProblem(const PutCommand& command, const PublishResult& outcome) {
   const std::string key = TerminalText(command.key);
   if (!outcome.position) {
     return fmt::format("not changed: key {} no longer exists; omit --if to create it", key);
@@ -36,14 +36,14 @@ std::string ValueJson(const MessageFields& value) {
   return value.position ? message : JsonObject().Fields(message).Null("id").Line();
 }
 
-std::string ChangeText(const AddOutcome& outcome) {
+std::string ChangeText(const AddResult& outcome) {
   if (outcome.sum) return fmt::format("{}", *outcome.sum);
   const std::string id = outcome.position ? ", id " + MessageId(*outcome.position) : "";
   if (outcome.duplicate()) return "ok: duplicate, already stored" + id;
   return fmt::format("ok: {}{}", AchievedName(outcome.achieved).value_or("sent"), id);
 }
 
-std::string ChangeJson(const AddOutcome& outcome) {
+std::string ChangeJson(const AddResult& outcome) {
   JsonObject more;
   more.OptionalText("id", IdOf(outcome.position));
   if (outcome.sum) {
@@ -54,7 +54,7 @@ std::string ChangeJson(const AddOutcome& outcome) {
   return JsonObject().Fields(OutcomeJson(outcome, std::nullopt)).Fields(more.Line()).Line();
 }
 
-std::string ChangeProblem(const PutCommand& command, const PublishOutcome& outcome) {
+std::string ChangeProblem(const PutCommand& command, const PublishResult& outcome) {
   const std::string topic = TerminalText(command.topic);
   switch (outcome.error.code) {
     case Error::kConditionFailed:

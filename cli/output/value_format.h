@@ -20,11 +20,11 @@ std::string ValueText(const MessageFields& value);
 std::string ValueJson(const MessageFields& value);
 
 // Describes the result of a write. For an increment, returns only the sum.
-std::string ChangeText(const AddOutcome& outcome);
+std::string ChangeText(const AddResult& outcome);
 // Like OutcomeJson, with the id and the sum.
-std::string ChangeJson(const AddOutcome& outcome);
+std::string ChangeJson(const AddResult& outcome);
 // Like OutcomeProblem, with specific advice for key-value errors.
-std::string ChangeProblem(const PutCommand& command, const PublishOutcome& outcome);
+std::string ChangeProblem(const PutCommand& command, const PublishResult& outcome);
 
 // Formats the number of entries.
 std::string CountLine(uint64_t count, bool json);

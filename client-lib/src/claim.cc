@@ -28,7 +28,7 @@ bool Claim::held() const {
   return stage_ == Stage::kHeld;
 }
 
-std::optional<uint64_t> Claim::lease_number() const {
+std::optional<uint64_t> Claim::fencing_token() const {
   if (origin_.forked() || wanted_.kind != Kind::kLease || !CheckContact()) return std::nullopt;
   MutexLock lock(mutex_);
   return stage_ == Stage::kHeld ? std::optional(number_) : std::nullopt;
@@ -182,7 +182,7 @@ Server Claim::MakeServer(ClientCore& core) {
       const CallbackRunner::Waiting waiting(*runner);
       lock.lock();
     }
-    const bool has_lost = self->wanted_.kind == Kind::kLease && !self->lease_number();
+    const bool has_lost = self->wanted_.kind == Kind::kLease && !self->fencing_token();
     (self->released_ || has_lost ? server.decline : server.answer)(request);
   };
   return server;
@@ -206,8 +206,8 @@ bool Hold::WaitUntilHeld(std::chrono::milliseconds timeout) const {
   return claim_ != nullptr && claim_->WaitUntilHeld(timeout);
 }
 bool Hold::held() const { return claim_ != nullptr && claim_->held(); }
-std::optional<uint64_t> Hold::lease_number() const {
-  return claim_ != nullptr ? claim_->lease_number() : std::nullopt;
+std::optional<uint64_t> Hold::fencing_token() const {
+  return claim_ != nullptr ? claim_->fencing_token() : std::nullopt;
 }
 Error Hold::error() const { return claim_ != nullptr ? claim_->error() : Error(); }
 void Hold::Update(std::string_view data) {

@@ -47,7 +47,7 @@ class Claim : public std::enable_shared_from_this<Claim> {
   // The next two methods read the clock, and give up a lease that the broker may soon grant to
   // another client.
   bool held() const;
-  std::optional<uint64_t> lease_number() const;
+  std::optional<uint64_t> fencing_token() const;
   Error error() const;
   void Update(std::string data);
   void Release();

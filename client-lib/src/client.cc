@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "belfry/version.h"
 #include "client-lib/src/client_core.h"
 #include "client-lib/src/client_identity.h"
 #include "client-lib/src/connection_options.h"
@@ -27,7 +26,6 @@
 #include "client-lib/src/thread_pool.h"
 #include "client-lib/src/value_change.h"
 #include "common/clock.h"
-#include "client-lib/src/current_options.h"
 #include "client-lib/src/notices.h"
 #include "client-lib/src/protobuf_check.h"
 #include "common/no_cancellation.h"
@@ -35,40 +33,20 @@
 namespace belfry {
 namespace {
 
-using client::CurrentOptions;
 using client::ForkedError;
-using client::TakeCurrent;
 
-PublishOutcome RefusedInChild() {
-  PublishOutcome outcome;
-  outcome.kind = PublishOutcome::Kind::kFailed;
+PublishResult RefusedInChild() {
+  PublishResult outcome;
+  outcome.kind = PublishResult::Kind::kFailed;
   outcome.error = ForkedError();
   return outcome;
-}
-
-SubscribeOptions TakeSubscribeOptions(SubscribeOptions& given) {
-  SubscribeOptions options = TakeCurrent(given);
-  client::OptionsByPosition rest = std::exchange(options.by_position, {});
-  if (options.queue_messages_max == 0) options.queue_messages_max = rest.queue_messages_max;
-  if (options.queue_bytes_max == 0) options.queue_bytes_max = rest.queue_bytes_max;
-  if (!options.start) options.start = std::move(rest.start);
-  if (!options.on_verdict) options.on_verdict = std::move(rest.on_verdict);
-  if (!options.on_attached) options.on_attached = std::move(rest.on_attached);
-  if (options.name.empty()) options.name = std::move(rest.name);
-  return options;
-}
-
-SubscribeOptions TakeReplayOptions(SubscribeOptions& given) {
-  SubscribeOptions options = TakeSubscribeOptions(given);
-  if (!options.start) options.start = Start::Now();
-  return options;
 }
 
 Subscription SubscriptionInChild(const std::function<void(const Error&)>& on_refused) {
   SubscribeOptions refused;
   refused.on_refused = on_refused ? on_refused : &client::PrintNotice;
   auto local = std::make_shared<client::LocalSubscription>(
-      TopicFilter(), nullptr, std::move(refused), std::nullopt,
+      TopicFilter(), nullptr, std::move(refused),
       std::make_shared<client::CallbackRunner>(MakeInlineExecutor()),
       std::make_shared<client::DeliveryCounts>(),
       client::LocalSubscription::Calls{.on_threw = [](std::string_view) {}});
@@ -124,24 +102,10 @@ Error CheckProcess(const ClientOptions& options) {
   return client::CheckProtobuf();
 }
 
-std::nullptr_t RefuseNewerProgram(Error* error) {
-  const Error wrong = client::MakeError(
-      ErrorCode::kUnsupported, "this program was built for a newer libbelfry_client than " +
-                                   std::string(kVersion) + "; upgrade the library");
-  return Refuse(wrong, error);
-}
-
 }  // namespace
 
-std::unique_ptr<Client> Client::Create(ClientOptions options, Error* error) {
-  if (CurrentOptions<ClientOptions>::IsNewer(options)) return RefuseNewerProgram(error);
-  return Create(TakeCurrent(options), Login(), error);
-}
-
-std::unique_ptr<Client> Client::Create(ClientOptions given, Login login, Error* error) {
-  if (CurrentOptions<ClientOptions>::IsNewer(given)) return RefuseNewerProgram(error);
+std::unique_ptr<Client> Client::Create(ClientOptions options, Login login, Error* error) {
   const NoCancellation no_cancellation;
-  ClientOptions options = TakeCurrent(given);
   Error wrong = client::ApplyUrls(options, login);
   if (!wrong) wrong = client::CheckOptions(options);
   if (!wrong) wrong = CheckProcess(options);
@@ -197,59 +161,39 @@ Client::~Client() {
 Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler,
                                SubscribeOptions options) {
   if (core_->forked()) return SubscriptionInChild(options.on_refused);
-  return core_->Subscribe(std::move(filter), std::move(handler), TakeSubscribeOptions(options));
-}
-
-Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
-                                     MessageHandler handler, SubscribeOptions options) {
-  return SubscribeToKeys(topic, std::move(keys), std::move(handler), TakeCurrent(options), nullptr);
-}
-
-Subscription Client::Subscribe(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
-                               std::function<void()> on_caught_up) {
-  if (core_->forked()) return SubscriptionInChild(options.on_refused);
-  return core_->Subscribe(std::move(filter), std::move(handler), TakeReplayOptions(options), {},
-                          {.on_caught_up = std::move(on_caught_up)});
-}
-
-Subscription Client::SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
-                                     MessageHandler handler, SubscribeOptions options,
-                                     std::function<void()> on_caught_up) {
-  if (core_->forked()) return SubscriptionInChild(options.on_refused);
-  return core_->Subscribe(Literal(std::string(topic)), std::move(handler), TakeReplayOptions(options),
-                          std::move(keys), {.on_caught_up = std::move(on_caught_up)});
+  return core_->Subscribe(std::move(filter), std::move(handler), std::move(options));
 }
 
 Error Client::EnsureTopics(std::string_view filter, const TopicOptions& options,
-                           std::chrono::milliseconds patience) {
+                           std::chrono::milliseconds timeout) {
   const bool is_wildcard = filter.find_first_of("*>") != std::string_view::npos;
   return EnsureTopicsMatching((is_wildcard ? Wildcard : Literal)(std::string(filter)), options,
-                              patience);
+                              timeout);
 }
 
 Error Client::EnsureTopicsMatching(const TopicFilter& filter, const TopicOptions& options,
-                                   std::chrono::milliseconds patience) {
+                                   std::chrono::milliseconds timeout) {
   if (core_->forked()) return ForkedError();
   const auto endpoint = [this] { return core_->BeginRead(); };
-  return client::EnsureTopics(*history_, endpoint, filter, *CurrentOptions(options), patience);
+  return client::EnsureTopics(*history_, endpoint, filter, options, timeout);
 }
 
-std::future<PublishOutcome> Client::Publish(std::string_view topic, std::string_view payload,
+std::future<PublishResult> Client::Publish(std::string_view topic, std::string_view payload,
                                             const PublishOptions& options) {
-  std::promise<PublishOutcome> promise;
-  std::future<PublishOutcome> future = promise.get_future();
+  std::promise<PublishResult> promise;
+  std::future<PublishResult> future = promise.get_future();
   if (core_->forked()) {
     promise.set_value(RefusedInChild());
   } else {
-    core_->Publish(topic, payload, *CurrentOptions(options), std::move(promise));
+    core_->Publish(topic, payload, options, std::move(promise));
     client::LoopRunner::BeforeWait();
   }
   return future;
 }
 
-PublishOutcome Client::PublishAndWait(std::string_view topic, std::string_view payload,
+PublishResult Client::PublishAndWait(std::string_view topic, std::string_view payload,
                                       const PublishOptions& options) {
-  return core_->forked() ? RefusedInChild() : core_->PublishAndWait(topic, payload, *CurrentOptions(options));
+  return core_->forked() ? RefusedInChild() : core_->PublishAndWait(topic, payload, options);
 }
 
 void Client::Publish(std::string_view topic, std::string_view payload,
@@ -260,18 +204,18 @@ void Client::Publish(std::string_view topic, std::string_view payload,
   }
   client::Completion completion;
   if (done) completion = std::move(done);
-  core_->Publish(topic, payload, *CurrentOptions(options), std::move(completion));
+  core_->Publish(topic, payload, options, std::move(completion));
 }
 
-std::future<PublishOutcome> Client::Put(std::string_view topic, std::string_view key,
+std::future<PublishResult> Client::Put(std::string_view topic, std::string_view key,
                                         std::string_view payload, const PutOptions& options) {
-  return Publish(topic, payload, client::ChangeOf(key, *CurrentOptions(options)));
+  return Publish(topic, payload, client::ChangeOf(key, options));
 }
 void Client::Put(std::string_view topic, std::string_view key, std::string_view payload,
                  const PutOptions& options, PublishCallback done) {
-  Publish(topic, payload, client::ChangeOf(key, *CurrentOptions(options)), std::move(done));
+  Publish(topic, payload, client::ChangeOf(key, options), std::move(done));
 }
-std::future<PublishOutcome> Client::Remove(std::string_view topic, std::string_view key,
+std::future<PublishResult> Client::Remove(std::string_view topic, std::string_view key,
                                            const PutOptions& options) {
   return Put(topic, key, "", options);
 }
@@ -280,14 +224,14 @@ void Client::Remove(std::string_view topic, std::string_view key, const PutOptio
   Put(topic, key, "", options, std::move(done));
 }
 
-std::future<AddOutcome> Client::Add(std::string_view topic, std::string_view key, int64_t number,
+std::future<AddResult> Client::Add(std::string_view topic, std::string_view key, int64_t number,
                                     const PutOptions& options) {
-  std::promise<AddOutcome> promise;
-  std::future<AddOutcome> future = promise.get_future();
+  std::promise<AddResult> promise;
+  std::future<AddResult> future = promise.get_future();
   if (core_->forked()) {
     promise.set_value({RefusedInChild(), {}});
   } else {
-    core_->Publish(topic, "", client::ChangeOf(key, *CurrentOptions(options), number), std::move(promise));
+    core_->Publish(topic, "", client::ChangeOf(key, options, number), std::move(promise));
     client::LoopRunner::BeforeWait();
   }
   return future;
@@ -298,26 +242,21 @@ void Client::Add(std::string_view topic, std::string_view key, int64_t number,
     if (done) done({RefusedInChild(), {}});
     return;
   }
-  Publish(topic, "", client::ChangeOf(key, *CurrentOptions(options), number), client::CallbackOf(std::move(done)));
-}
-
-belfry::Mirror Client::Mirror(TopicFilter filter, ChangeHandler on_change) {
-  return Mirror(std::move(filter), std::move(on_change), {});
+  Publish(topic, "", client::ChangeOf(key, options, number), client::CallbackOf(std::move(done)));
 }
 
 belfry::Mirror Client::Mirror(TopicFilter filter, ChangeHandler on_change,
                               const MirrorOptions& options) {
-  const CurrentOptions current(options);
-  if (core_->forked()) return belfry::Mirror(nullptr, SubscriptionInChild((*current).on_refused));
+  if (core_->forked()) return belfry::Mirror(nullptr, SubscriptionInChild(options.on_refused));
   const auto table = std::make_shared<client::MirrorTable>(std::move(on_change));
-  return belfry::Mirror(table, core_->Follow(std::move(filter), table, *current));
+  return belfry::Mirror(table, core_->Follow(std::move(filter), table, options));
 }
 
 Hold Client::Join(std::string_view topic, std::string_view member, std::string_view data,
                   HoldOptions options) {
   return Claim(
       core_,
-      {client::Claim::Kind::kMember, std::string(topic), std::string(member), TakeCurrent(options)},
+      {client::Claim::Kind::kMember, std::string(topic), std::string(member), std::move(options)},
       data);
 }
 
@@ -325,12 +264,8 @@ Hold Client::Acquire(std::string_view topic, std::string_view key, LeaseHeldCall
                      LeaseLostCallback on_lost, HoldOptions options) {
   return Claim(core_,
                {client::Claim::Kind::kLease, std::string(topic), std::string(key),
-                TakeCurrent(options), std::move(on_held), std::move(on_lost)},
+                std::move(options), std::move(on_held), std::move(on_lost)},
                core_->client_id());
-}
-
-belfry::Mirror Client::Presence(TopicFilter filter, PresenceHandler on_event) {
-  return Presence(std::move(filter), std::move(on_event), {});
 }
 
 belfry::Mirror Client::Presence(TopicFilter filter, PresenceHandler on_event,
@@ -347,7 +282,7 @@ std::future<Replies> Client::Request(std::string_view topic, std::string_view pa
     promise->set_value({ForkedError(), {}});
   } else {
     core_->runner().OnUse();
-    core_->requests().Ask(topic, payload, *CurrentOptions(options),
+    core_->requests().Ask(topic, payload, options,
                           [promise](Replies replies) { promise->set_value(std::move(replies)); });
     client::LoopRunner::BeforeWait();
   }
@@ -361,7 +296,7 @@ void Client::Request(std::string_view topic, std::string_view payload,
     return;
   }
   core_->runner().OnUse();
-  core_->requests().Ask(topic, payload, *CurrentOptions(options),
+  core_->requests().Ask(topic, payload, options,
                         [&core = *core_, done = std::move(done)](Replies replies) {
                           if (done)
                             core.Call([done, replies = std::move(replies)] { done(replies); });
@@ -370,7 +305,7 @@ void Client::Request(std::string_view topic, std::string_view payload,
 
 Worker Client::Work(std::string_view group, std::string_view filter, MessageHandler handler,
                     WorkOptions options) {
-  return BeginWorker(*core_, {std::string(group), std::string(filter), TakeCurrent(options)},
+  return BeginWorker(*core_, {std::string(group), std::string(filter), std::move(options)},
                      std::move(handler), nullptr);
 }
 
@@ -379,7 +314,7 @@ Worker Client::ServeInGroup(std::string_view group, std::string_view filter, Req
   // A group counts as a subscriber of its own.
   client::Server server =
       core_->serving().MakeServer("group " + std::string(group), std::move(handler));
-  return BeginWorker(*core_, {std::string(group), std::string(filter), TakeCurrent(options)},
+  return BeginWorker(*core_, {std::string(group), std::string(filter), std::move(options)},
                      std::move(server.answer), std::move(server.decline));
 }
 
@@ -387,7 +322,7 @@ Subscription Client::Serve(TopicFilter filter, RequestHandler handler, Subscribe
   if (core_->forked()) return SubscriptionInChild(options.on_refused);
   const std::string name = std::to_string(static_cast<int>(filter.kind)) + filter.text;
   return core_->Serve(std::move(filter), core_->serving().MakeServer(name, std::move(handler)),
-                      TakeSubscribeOptions(options));
+                      std::move(options));
 }
 
 void Client::Reply(const Message& request, std::string_view payload) {
@@ -401,7 +336,6 @@ bool Client::WaitUntilConnected(std::chrono::milliseconds timeout) {
 bool Client::Flush(std::chrono::milliseconds timeout) {
   return !core_->forked() && core_->Flush(timeout);
 }
-bool Client::Drain(std::chrono::milliseconds timeout) { return Drain(timeout, HandOver::kNo); }
 bool Client::Drain(std::chrono::milliseconds timeout, HandOver hand_over) {
   if (core_->forked()) return false;
   const NoCancellation no_cancellation;

@@ -285,7 +285,7 @@ Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view 
   return error;
 }
 
-PublishOutcome ClientCore::PublishAndWait(std::string_view topic, std::string_view payload,
+PublishResult ClientCore::PublishAndWait(std::string_view topic, std::string_view payload,
                                           const PublishOptions& options) {
   // The queue points to this thread's stack.
   const NoCancellation no_cancellation;

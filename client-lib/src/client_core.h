@@ -71,16 +71,14 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // Does what is due; when to come back, or nothing once all is over.
   std::optional<Instant> Step();
 
-  // No `keys`: all messages.
   Subscription Subscribe(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
-                         std::optional<std::vector<std::string>> keys = {},
                          LocalSubscription::Calls calls = {});
   Subscription Serve(TopicFilter filter, Server server, SubscribeOptions options);
   // The subscription of a Mirror.
   Subscription Follow(TopicFilter filter, const std::shared_ptr<MirrorTable>& table, const MirrorOptions& given = {});
   void Publish(std::string_view topic, std::string_view payload, const PublishOptions& options,
                Completion&& done);
-  PublishOutcome PublishAndWait(std::string_view topic, std::string_view payload,
+  PublishResult PublishAndWait(std::string_view topic, std::string_view payload,
                                 const PublishOptions& options);
 
   // ---- for the parts that are built on the above (library_part.h)
@@ -93,7 +91,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // run on the thread that has the news, and must not block; such a publish never waits for room.
   Subscription ServeClientTopic(std::string topic, Server server, SubscribeOptions options);
   std::shared_ptr<LocalSubscription> SubscribeInPlace(std::string topic, MessageHandler handler,
-                                SubscribeOptions options, std::optional<std::vector<std::string>> keys = {});
+                                SubscribeOptions options);
   // Adds a key to those that a subscription selects, or removes one. The subscription gets the
   // messages of an added key that follow the client's next publish.
   void ChangeKey(const std::shared_ptr<LocalSubscription>& local, std::string key, bool selects);
@@ -107,8 +105,8 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   void CancelAlarm(const Alarms::Id& alarm);
   // The same for a task that runs as soon as the client has a session: at once, if it has one.
   void AfterWelcome(Alarms::Task task);
-  // As of the last welcome; none: an older broker.
-  std::optional<std::string> user() const;
+  // As of the last welcome.
+  std::string user() const;
   // See Contact. CheckContact also moves to another node if this one is of no use any more.
   void WatchTopic(const std::string& topic);
   void ForgetTopic(const std::string& topic);
@@ -192,7 +190,6 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   // After the topic or filter has been checked, with the result `wrong`.
   std::shared_ptr<LocalSubscription> AddSubscription(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
                          TopicFilter filter, MessageHandler handler, SubscribeOptions options,
-                         std::optional<std::vector<std::string>> keys = {},
                          LocalSubscription::Calls calls = {});
   Error Publish(Error wrong, std::string_view topic, std::string_view payload,
                 const PublishOptions& options, Completion&& done);
@@ -304,7 +301,7 @@ class ClientCore : public std::enable_shared_from_this<ClientCore> {
   bool calling_back_ BELFRY_GUARDED_BY(mutex_) = false;
   Alarms alarms_ BELFRY_GUARDED_BY(mutex_);
   std::vector<Alarms::Task> after_welcome_ BELFRY_GUARDED_BY(mutex_);
-  std::optional<std::string> user_ BELFRY_GUARDED_BY(mutex_);
+  std::string user_ BELFRY_GUARDED_BY(mutex_);
   // Made at their first use.
   std::unique_ptr<Requests> requests_ BELFRY_GUARDED_BY(mutex_);
   std::unique_ptr<HeldValues> held_values_ BELFRY_GUARDED_BY(mutex_);

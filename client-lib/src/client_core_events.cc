@@ -119,7 +119,7 @@ bool ClientCore::OnWelcome(std::string_view body) {
     MutexLock lock(mutex_);
     resumed = machine_.OnWelcome(welcome, clock_->Now(), &work.effects);
     if (resumed) {
-      user_ = welcome.has_user() ? std::optional(welcome.user()) : std::nullopt;
+      user_ = welcome.user();
       for (Alarms::Task& task : std::exchange(after_welcome_, {})) {
         alarms_.Set(clock_->Now(), std::move(task));
       }

@@ -47,15 +47,15 @@ Subscription ClientCore::ServeClientTopic(std::string topic, Server server,
   calls.decline = std::move(server.decline);
   calls.on_confirmed_in_place = std::exchange(options.on_confirmed, nullptr);
   return Subscription(AddSubscription(Error(), runner_, Literal(std::move(topic)),
-                                      std::move(server.answer), std::move(options), {},
+                                      std::move(server.answer), std::move(options),
                                       std::move(calls)));
 }
 
-std::shared_ptr<LocalSubscription> ClientCore::SubscribeInPlace(
-    std::string topic, MessageHandler handler, SubscribeOptions options,
-    std::optional<std::vector<std::string>> keys) {
+std::shared_ptr<LocalSubscription> ClientCore::SubscribeInPlace(std::string topic,
+                                                                MessageHandler handler,
+                                                                SubscribeOptions options) {
   return AddSubscription(Error(), in_place_, Literal(std::move(topic)), std::move(handler),
-                         std::move(options), std::move(keys));
+                         std::move(options));
 }
 
 Error ClientCore::PublishToClient(std::string_view topic, std::string_view payload,
@@ -96,7 +96,7 @@ void ClientCore::AfterWelcome(Alarms::Task task) {
   task();
 }
 
-std::optional<std::string> ClientCore::user() const {
+std::string ClientCore::user() const {
   MutexLock lock(mutex_);
   return user_;
 }

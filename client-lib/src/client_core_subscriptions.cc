@@ -19,7 +19,7 @@ namespace belfry::client {
 namespace {
 
 // More handlers at once than any machine has cores are a mistake.
-constexpr int kParallelMax = 1024;
+constexpr int kConcurrencyMax = 1024;
 constexpr size_t kNameBytesMax = 128;
 
 Error Invalid(std::string_view text) { return MakeError(ErrorCode::kInvalidOption, text); }
@@ -48,12 +48,11 @@ LocalSubscription::Calls ClientCore::CallsOf(LocalSubscription::Calls calls) {
 }
 
 Error ClientCore::CheckSubscribe(const TopicFilter& filter, SubscribeOptions* options) {
-  if (options->parallel < 1 || options->parallel > kParallelMax) {
-    options->parallel = 1;
+  if (options->concurrency < 1 || options->concurrency > kConcurrencyMax) {
     return Invalid("concurrency: must be 1 to 1024");
   }
   if (options->start && filter.kind != TopicFilter::Kind::kLiteral &&
-      (options->start->kind() == Start::Kind::kOffset ||
+      (options->keys || options->start->kind() == Start::Kind::kOffset ||
        options->start->kind() == Start::Kind::kLastMatching)) {
     return MakeError(ErrorCode::kBadStart);
   }
@@ -76,21 +75,19 @@ Error ClientCore::CheckSubscribe(const TopicFilter& filter, SubscribeOptions* op
 
 Subscription ClientCore::Subscribe(TopicFilter filter, MessageHandler handler,
                                    SubscribeOptions options,
-                                   std::optional<std::vector<std::string>> keys,
                                    LocalSubscription::Calls calls) {
   const Error wrong = CheckFilter(filter);
   return Subscription(AddSubscription(wrong, runner_, std::move(filter), std::move(handler), std::move(options),
-                   std::move(keys), std::move(calls)));
+                   std::move(calls)));
 }
 
 std::shared_ptr<LocalSubscription> ClientCore::AddSubscription(Error wrong, const std::shared_ptr<CallbackRunner>& runner,
                                    TopicFilter filter, MessageHandler handler,
                                    SubscribeOptions options,
-                                   std::optional<std::vector<std::string>> keys,
                                    LocalSubscription::Calls calls) {
   const NoCancellation no_cancellation;
   runner_->OnUse();
-  if (options.concurrency != 1) options.parallel = options.concurrency;
+  if (!options.start && (options.keys || options.on_caught_up)) options.start = belfry::Start::Now();
   if (!options.on_refused) {
     options.on_refused = [core = weak_from_this(), text = filter.text](const Error& why) {
       if (const auto alive = core.lock()) alive->TellRefusal("the subscription to " + text, why);
@@ -103,11 +100,11 @@ std::shared_ptr<LocalSubscription> ClientCore::AddSubscription(Error wrong, cons
     options.queue_bytes_max = options_.subscription_queue_bytes_max;
   }
   if (wrong.ok()) wrong = CheckSubscribe(filter, &options);
-  if (wrong) options.parallel = 1;
+  if (wrong) options.concurrency = 1;
   const std::string name = options.name;
   const bool serves = calls.decline != nullptr;
   auto local = std::make_shared<LocalSubscription>(std::move(filter), std::move(handler),
-                                                   std::move(options), std::move(keys), runner,
+                                                   std::move(options), runner,
                                                    counts_, CallsOf(std::move(calls)));
   if (serves) serving_.Add(local);
   if (wrong.ok() && !name.empty()) wrong = saver_->Add(name, local);
@@ -148,15 +145,14 @@ Subscription ClientCore::Follow(TopicFilter filter, const std::shared_ptr<Mirror
   const bool calls_back = table->has_handler() || given.on_complete || given.on_refused;
   return Subscription(AddSubscription(
       wrong, calls_back ? runner_ : in_place_, std::move(filter),
-      [table](const Message& message) { table->OnMessage(message); }, std::move(options), {},
+      [table](const Message& message) { table->OnMessage(message); }, std::move(options),
       std::move(calls)));
 }
 
 Subscription ClientCore::Serve(TopicFilter filter, Server server, SubscribeOptions options) {
   LocalSubscription::Calls calls;
   calls.decline = std::move(server.decline);
-  return Subscribe(std::move(filter), std::move(server.answer), std::move(options), {},
-                   std::move(calls));
+  return Subscribe(std::move(filter), std::move(server.answer), std::move(options), std::move(calls));
 }
 
 void ClientCore::EndSubscription(const std::shared_ptr<LocalSubscription>& local) {

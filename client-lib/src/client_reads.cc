@@ -7,7 +7,6 @@
 #include "belfry/client.h"
 #include "belfry/direct_calls.h"
 #include "client-lib/src/client_core.h"
-#include "client-lib/src/current_options.h"
 #include "client-lib/src/history_reader.h"
 #include "client-lib/src/loop_runner.h"
 #include "client-lib/src/make_error.h"
@@ -41,41 +40,15 @@ std::function<void(Result)> OnExecutor(const std::shared_ptr<client::ClientCore>
 
 FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,
                           const FetchVisitor& visit) {
-  return Fetch(topic, options, visit, nullptr);
-}
-
-FetchResult Client::Fetch(std::string_view topic, const FetchOptions& options,
-                          const FetchVisitor& visit, const FetchGapVisitor& on_gap) {
   if (core_->forked()) return {.error = client::ForkedError()};
-  return history_->Fetch(topic, *client::CurrentOptions(options), {visit, on_gap},
-                         core_->BeginRead());
-}
-
-FetchResult Client::FetchKeys(std::string_view topic, const std::vector<std::string>& keys,
-                              const FetchOptions& options, const FetchVisitor& visit,
-                              const FetchGapVisitor& on_gap) {
-  FetchOptions with_keys = *client::CurrentOptions(options);
-  with_keys.keys.insert(with_keys.keys.end(), keys.begin(), keys.end());
-  if (!with_keys.keys.empty()) return Fetch(topic, with_keys, visit, on_gap);
-  // An empty list of keys selects no messages.
-  return Fetch(
-      topic, with_keys, [](const Message&) { return true; }, on_gap);
-}
-
-FetchResult Client::FetchBefore(std::string_view topic, const Position& before, uint32_t count,
-                                const FetchVisitor& visit, const std::vector<std::string>& keys,
-                                std::chrono::milliseconds patience) {
-  return Fetch(
-      topic,
-      {.start = Start::LastMatching(count), .patience = patience, .keys = keys, .before = before},
-      visit);
+  return history_->Fetch(topic, options, {visit, options.on_gap}, core_->BeginRead());
 }
 
 std::optional<Message> Client::Get(std::string_view topic, std::string_view key, Error* error,
-                                   std::chrono::milliseconds patience) {
+                                   std::chrono::milliseconds timeout) {
   std::optional<Message> value;
   const FetchResult result =
-      Fetch(topic, client::ValueOf(key, patience), [&value](const Message& message) {
+      Fetch(topic, client::ValueOf(key, timeout), [&value](const Message& message) {
         value = message;
         return true;
       });
@@ -84,9 +57,9 @@ std::optional<Message> Client::Get(std::string_view topic, std::string_view key,
 }
 
 std::optional<uint64_t> Client::Count(std::string_view topic, Error* error,
-                                      std::chrono::milliseconds patience) {
+                                      std::chrono::milliseconds timeout) {
   const FetchResult result = core_->forked() ? FetchResult{.error = client::ForkedError()}
-                                             : history_->Count(topic, patience, core_->BeginRead());
+                                             : history_->Count(topic, timeout, core_->BeginRead());
   if (error != nullptr) *error = result.error;
   return result.ok() ? std::optional(result.messages) : std::nullopt;
 }
@@ -98,29 +71,37 @@ std::future<History> Client::FetchAsync(std::string_view topic, const FetchOptio
 
 CancelFunction Client::FetchAsync(std::string_view topic, const FetchOptions& options,
                                   HistoryCallback done) {
-  return DirectCalls(*this).Fetch(topic, options, OnExecutor(core_, std::move(done)));
+  FetchOptions range = options;
+  if (range.on_gap) {
+    done = [on_gap = std::exchange(range.on_gap, nullptr),
+            then = std::move(done)](const History& history) {
+      for (const Gap& gap : history.gaps) on_gap(gap);
+      if (then) then(history);
+    };
+  }
+  return DirectCalls(*this).Fetch(topic, range, OnExecutor(core_, std::move(done)));
 }
 
 std::future<GetResult> Client::GetAsync(std::string_view topic, std::string_view key,
-                                        std::chrono::milliseconds patience) {
+                                        std::chrono::milliseconds timeout) {
   return FutureOf<GetResult>(
-      [&](const auto& done) { DirectCalls(*this).Get(topic, key, patience, done); });
+      [&](const auto& done) { DirectCalls(*this).Get(topic, key, timeout, done); });
 }
 
 CancelFunction Client::GetAsync(std::string_view topic, std::string_view key, GetCallback done,
-                                std::chrono::milliseconds patience) {
-  return DirectCalls(*this).Get(topic, key, patience, OnExecutor(core_, std::move(done)));
+                                std::chrono::milliseconds timeout) {
+  return DirectCalls(*this).Get(topic, key, timeout, OnExecutor(core_, std::move(done)));
 }
 
 std::future<CountResult> Client::CountAsync(std::string_view topic,
-                                            std::chrono::milliseconds patience) {
+                                            std::chrono::milliseconds timeout) {
   return FutureOf<CountResult>(
-      [&](const auto& done) { DirectCalls(*this).Count(topic, patience, done); });
+      [&](const auto& done) { DirectCalls(*this).Count(topic, timeout, done); });
 }
 
 CancelFunction Client::CountAsync(std::string_view topic, CountCallback done,
-                                  std::chrono::milliseconds patience) {
-  return DirectCalls(*this).Count(topic, patience, OnExecutor(core_, std::move(done)));
+                                  std::chrono::milliseconds timeout) {
+  return DirectCalls(*this).Count(topic, timeout, OnExecutor(core_, std::move(done)));
 }
 
 }  // namespace belfry

@@ -7,7 +7,6 @@
 
 #include "client-lib/src/call_guarded.h"
 #include "client-lib/src/client_core.h"
-#include "client-lib/src/current_options.h"
 #include "client-lib/src/history_reader.h"
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/requests.h"
@@ -69,19 +68,17 @@ DirectCalls::DirectCalls(Client& client) : core_(client.core_), history_(client.
 
 void DirectCalls::Publish(std::string_view topic, std::string_view payload,
                           const PublishOptions& options, PublishCallback done) const {
-  PublishDirectly(core_, topic, payload, *client::CurrentOptions(options), std::move(done));
+  PublishDirectly(core_, topic, payload, options, std::move(done));
 }
 
 void DirectCalls::Put(std::string_view topic, std::string_view key, std::string_view payload,
                       const PutOptions& options, PublishCallback done) const {
-  PublishDirectly(core_, topic, payload, client::ChangeOf(key, *client::CurrentOptions(options)),
-                  std::move(done));
+  PublishDirectly(core_, topic, payload, client::ChangeOf(key, options), std::move(done));
 }
 
 void DirectCalls::Add(std::string_view topic, std::string_view key, int64_t number,
                       const PutOptions& options, AddCallback done) const {
-  PublishDirectly(core_, topic, "", client::ChangeOf(key, *client::CurrentOptions(options), number),
-                  std::move(done));
+  PublishDirectly(core_, topic, "", client::ChangeOf(key, options, number), std::move(done));
 }
 
 CancelFunction DirectCalls::Request(std::string_view topic, std::string_view payload,
@@ -94,23 +91,22 @@ CancelFunction DirectCalls::Request(std::string_view topic, std::string_view pay
     return [] {};
   }
   core->runner().OnUse();
-  return core->requests().AskCancellably(topic, payload, *client::CurrentOptions(options),
-                                         std::move(done));
+  return core->requests().AskCancellably(topic, payload, options, std::move(done));
 }
 
 CancelFunction DirectCalls::Get(std::string_view topic, std::string_view key,
-                                std::chrono::milliseconds patience,
+                                std::chrono::milliseconds timeout,
                                 std::function<void(GetResult)> done) const {
-  return Fetch(topic, client::ValueOf(key, patience), [done = std::move(done)](History history) {
+  return Fetch(topic, client::ValueOf(key, timeout), [done = std::move(done)](History history) {
     GetResult result{.error = std::move(history.error)};
     if (result.ok() && !history.messages.empty()) result.value = history.messages.back();
     if (done) done(std::move(result));
   });
 }
 
-CancelFunction DirectCalls::Count(std::string_view topic, std::chrono::milliseconds patience,
+CancelFunction DirectCalls::Count(std::string_view topic, std::chrono::milliseconds timeout,
                                   std::function<void(CountResult)> done) const {
-  return Read(core_, history_.lock(), client::ReadQuery::OfCount(topic, patience, ""),
+  return Read(core_, history_.lock(), client::ReadQuery::OfCount(topic, timeout, ""),
               [done = Guarded(core_, std::move(done))](History history, uint64_t count) {
                 done({.error = std::move(history.error), .count = count});
               });
@@ -118,9 +114,10 @@ CancelFunction DirectCalls::Count(std::string_view topic, std::chrono::milliseco
 
 CancelFunction DirectCalls::Fetch(std::string_view topic, const FetchOptions& options,
                                   std::function<void(History)> done) const {
-  return Read(core_, history_.lock(),
-              client::ReadQuery::OfFetch(topic, *client::CurrentOptions(options), ""),
-              [done = Guarded(core_, std::move(done))](History history, uint64_t /*count*/) {
+  return Read(core_, history_.lock(), client::ReadQuery::OfFetch(topic, options, ""),
+              [on_gap = Guarded<const Gap&>(core_, options.on_gap),
+               done = Guarded(core_, std::move(done))](History history, uint64_t /*count*/) {
+                for (const Gap& gap : history.gaps) on_gap(gap);
                 done(std::move(history));
               });
 }

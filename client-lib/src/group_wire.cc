@@ -20,9 +20,7 @@ std::string EncodeSettings(const GroupSettings& settings) {
     if (time) PutNumber(out, field, static_cast<uint64_t>(time->count()));
   };
   put_time(1, settings.deadline);
-  if (const auto attempts = settings.max_attempts ? settings.max_attempts : settings.tries) {
-    PutNumber(out, 2, *attempts);
-  }
+  if (settings.max_attempts) PutNumber(out, 2, *settings.max_attempts);
   put_time(3, settings.backoff);
   if (settings.dead_letter) PutBytes(out, 4, *settings.dead_letter);
   if (settings.order_by_key) PutNumber(out, 5, *settings.order_by_key ? 1 : 0);
@@ -101,7 +99,7 @@ bool ParseDelivery(std::string_view encoded, Instant now, WorkerReply::Delivery&
   Position position;
   const bool read = ReadFields(encoded, [&](uint32_t field, uint64_t number, auto bytes) {
     if (field == 1) delivery.id = number;
-    if (field == 2) record.tries = static_cast<uint32_t>(number);
+    if (field == 2) record.attempt = static_cast<uint32_t>(number);
     if (field == 3) position.epoch = number;
     if (field == 4) position.offset = number;
     if (field == 5) record.encoded = bytes;
@@ -151,7 +149,7 @@ std::string Encode(const Membership& membership, const WorkerRequest& request,
   PutBytes(out, 5, EncodeSettings(membership.options.settings));
   PutBytes(out, 6, EncodeStart(membership.options.start));
   PutBytes(out, 7, request.worker);
-  PutNumber(out, 8, membership.concurrency());
+  PutNumber(out, 8, membership.options.concurrency);
   PutNumber(out, 9, request.window);
   PutNumber(out, 10, request.held);
   PutReceipts(out, 11, results.done);

@@ -28,8 +28,6 @@ struct Membership {
   std::string group;
   std::string filter;
   WorkOptions options;
-
-  uint32_t concurrency() const { return options.concurrency.value_or(options.parallel); }
 };
 
 // The results that a worker has collected since its last request.

@@ -46,18 +46,10 @@ Error CheckMembership(const Membership& membership) {
     return MakeError(ErrorCode::kBadStart,
                      "a consumer group must start at Earliest, Now, AtTime or Age");
   }
-  if (options.settings.max_attempts && options.settings.tries) {
-    return MakeError(ErrorCode::kInvalidOption,
-                     "tries is an older spelling of max_attempts, so give only one");
-  }
-  if (options.concurrency && options.parallel != 1) {
-    return MakeError(ErrorCode::kInvalidOption,
-                     "parallel is an older spelling of concurrency, so give only one");
-  }
-  if (membership.concurrency() < 1 || membership.concurrency() > kWorkerParallelMax ||
+  if (options.concurrency < 1 || options.concurrency > kWorkerParallelMax ||
       options.prefetch.value_or(0) > kPrefetchMax) {
     return MakeError(ErrorCode::kInvalidOption,
-                     "concurrency (or parallel) must be 1 to 1024, and prefetch at most 1000");
+                     "concurrency must be 1 to 1024, and prefetch at most 1000");
   }
   if (!IsPlainText(options.settings.dead_letter.value_or(""))) {
     return MakeError(ErrorCode::kBadTopic, "dead_letter is not a valid topic");
@@ -69,11 +61,6 @@ Error UndeliveredGap(const std::string& group, const Gap& gap) {
   const std::string count = gap.count ? std::to_string(*gap.count) : "an unknown number of";
   return MakeError(ErrorCode::kClientClosed, "group " + group + " has missed " + count +
                                                  " messages, and its worker stopped before on_gap");
-}
-
-Error BrokerWithoutGroups() {
-  return MakeError(ErrorCode::kUnsupported,
-                   "the broker is too old for consumer groups; upgrade it");
 }
 
 }  // namespace
@@ -105,11 +92,9 @@ void GroupWorker::Begin() {
 }
 
 void GroupWorker::OpenMailbox(ClientCore& core) {
-  const std::optional<std::string> user = core.user();
-  if (!user) return Refuse(core, BrokerWithoutGroups());
   constexpr size_t kIdBytes = 12;
   const std::string name =
-      ClientTopic{ClientTopic::Kind::kMailbox, *user}.Name(RandomBytes(kIdBytes));
+      ClientTopic{ClientTopic::Kind::kMailbox, core.user()}.Name(RandomBytes(kIdBytes));
   {
     MutexLock lock(mutex_);
     mailbox_ = name;
@@ -154,7 +139,7 @@ void GroupWorker::OnReply(ClientCore& core, const Message& carrier) {
           {delivery.id, Message({reply, &delivery.record}), delivery.record.deadline, reply->sent});
     }
     gives_back = stage_ != Stage::kWorking ||
-                 (reply->give_back && running_.size() >= membership_.concurrency());
+                 (reply->give_back && running_.size() >= membership_.options.concurrency);
     gives_back = gives_back && !queue_.empty();
     if (joined) changed_.notify_all();
   }
@@ -259,7 +244,7 @@ void GroupWorker::StartHandlers(ClientCore& core) {
   {
     MutexLock lock(mutex_);
     if (confirming_ || stage_ != Stage::kWorking) return;
-    more = std::min<size_t>(membership_.concurrency() - loops_, queue_.size());
+    more = std::min<size_t>(membership_.options.concurrency - loops_, queue_.size());
     loops_ += static_cast<uint32_t>(more);
   }
   for (; more > 0; --more) Call(core, [this, &core] { RunHandlers(core); });
@@ -356,10 +341,10 @@ bool GroupWorker::Finish(ClientCore& core, const Task& task, std::optional<std::
 
 uint32_t GroupWorker::Window() const {
   const WorkOptions& options = membership_.options;
-  const auto in_time = static_cast<uint64_t>(kPrefetchTime * membership_.concurrency() /
+  const auto in_time = static_cast<uint64_t>(kPrefetchTime * membership_.options.concurrency /
                                              std::max(handler_time_, Duration(1)));
   const auto prefetch = static_cast<uint32_t>(std::min({in_time, handled_, kPrefetchMax}));
-  return membership_.concurrency() + options.prefetch.value_or(prefetch);
+  return membership_.options.concurrency + options.prefetch.value_or(prefetch);
 }
 
 // ---- requests
@@ -408,11 +393,10 @@ void GroupWorker::SendRequest(ClientCore& core) {
   // The callback keeps this object alive, so that it leaves the group even if the Worker is gone.
   core.PublishInPlace(kGroupRequestsTopic, request, {},
                       [self = shared_from_this(), done = Bound(&GroupWorker::OnPublished)](
-                          const AddOutcome& outcome) { done(outcome); });
+                          const AddResult& outcome) { done(outcome); });
 }
 
-void GroupWorker::OnPublished(ClientCore& core, const PublishOutcome& outcome) {
-  if (outcome.error.code == Error::kBadTopic) return Refuse(core, BrokerWithoutGroups());
+void GroupWorker::OnPublished(ClientCore& core, const PublishResult& outcome) {
   bool left = false;
   bool again = false;
   {

@@ -93,7 +93,7 @@ class GroupWorker : public std::enable_shared_from_this<GroupWorker> {
   void OnCallbackOver(ClientCore& core);
   void Heartbeat(ClientCore& core);
   void SendRequest(ClientCore& core);
-  void OnPublished(ClientCore& core, const PublishOutcome& outcome);
+  void OnPublished(ClientCore& core, const PublishResult& outcome);
   // Reports a transient refusal, unless it repeats the previous one.
   void Notice(ClientCore& core, const Error& why);
   uint32_t Window() const BELFRY_REQUIRES(mutex_);

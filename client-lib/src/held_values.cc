@@ -37,8 +37,8 @@ Error CheckClaim(const Claim::Wanted& wanted, std::string_view data) {
 }
 
 // Returns true if a retry may succeed.
-bool IsTransient(const PublishOutcome& outcome) {
-  return outcome.kind == PublishOutcome::Kind::kUnknown || outcome.error.retryable ||
+bool IsTransient(const PublishResult& outcome) {
+  return outcome.kind == PublishResult::Kind::kUnknown || outcome.error.retryable ||
          outcome.error.code == Error::kTimeout;
 }
 
@@ -205,9 +205,9 @@ void HeldValues::Follow(const std::string& topic, std::optional<std::vector<std:
       [this, topic](const TopicAttached& attached) { NoteEpoch(topic, attached.next.epoch); });
   options.on_refused = Queued([this, topic](const Error& error) { OnFollowRefused(topic, error); });
   const bool selects = keys.has_value();
-  const auto log =
-      core_.SubscribeInPlace(topic, Queued([this](const Message& message) { OnMessage(message); }),
-                             std::move(options), std::move(keys));
+  options.keys = std::move(keys);
+  const auto log = core_.SubscribeInPlace(
+      topic, Queued([this](const Message& message) { OnMessage(message); }), std::move(options));
   Topic& followed = topics_[topic];
   followed.log = Subscription(log);
   followed.selection = selects ? log : nullptr;
@@ -352,7 +352,7 @@ void HeldValues::Reconcile(const Name& name) {
     }
     case Key::Stage::kHeld:
       for (Claimant& claimant : key->claimants) {
-        if (Serve(name, claimant)) claimant.claim->OnHeld(key->lease_number);
+        if (Serve(name, claimant)) claimant.claim->OnHeld(key->fencing_token);
         if (key->kind == Claim::Kind::kLease) return;
       }
       return;
@@ -382,7 +382,7 @@ void HeldValues::Write(const Name& name, Key& key) {
   key.written = true;
   key.write = ++writes_;
   const auto on_outcome = [this, name, releases, write = key.write,
-                           version = key.version](const AddOutcome& outcome) {
+                           version = key.version](const AddResult& outcome) {
     Key* const now = Find(name);
     if (now == nullptr || now->write != write) return;
     if (!outcome.ok() && IsTransient(outcome) && outcome.error.code != Error::kClientClosed) {
@@ -408,8 +408,7 @@ void HeldValues::Write(const Name& name, Key& key) {
                        Queued(on_outcome));
 }
 
-void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
-                           const AddOutcome& outcome) {
+void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version, const AddResult& outcome) {
   const bool is_taken =
       key.kind == Claim::Kind::kLease && outcome.error.code == Error::kConditionFailed;
   if (!outcome.ok() && !is_taken) return EndClaims(key, outcome.error);
@@ -418,7 +417,7 @@ void HeldValues::OnWritten(const Name& name, Key& key, uint64_t version,
   key.stored_at = version;
   if (is_taken) key.written = false;
   const auto number = static_cast<uint64_t>(outcome.sum.value_or(0));
-  if (std::exchange(key.lease_number, number) != number) {
+  if (std::exchange(key.fencing_token, number) != number) {
     Lose(key, "the broker removed the lease or granted it to another client");
   }
   // A waiter may see no message for a long time, so only this client's successful writes are

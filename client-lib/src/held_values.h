@@ -84,7 +84,7 @@ class HeldValues final : public LibraryPart {
     // The position in the last publish result. Older messages are ignored.
     Position as_of{};
     std::optional<Seen> seen{};
-    uint64_t lease_number = 0;
+    uint64_t fencing_token = 0;
     // The position at which the lease was freed. Set while the client waits for its turn.
     std::optional<Position> freed_at{};
     // The last holder of a lease, between EndLeases and Drain. Nothing is written meanwhile.
@@ -126,7 +126,7 @@ class HeldValues final : public LibraryPart {
   bool Serve(const Name& name, Claimant& claimant);
   void StopServing(Claimant& claimant);
   void Write(const Name& name, Key& key);
-  void OnWritten(const Name& name, Key& key, uint64_t version, const AddOutcome& outcome);
+  void OnWritten(const Name& name, Key& key, uint64_t version, const AddResult& outcome);
   void OnMessage(const Message& message);
   void CheckEpochLater(const std::string& topic);
   void CheckEpoch(const std::string& topic);

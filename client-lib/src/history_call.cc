@@ -236,8 +236,6 @@ void TranslateAdminStatus(const Status& status, Error& error) {
   for (const auto& [told, code] : kCodes) {
     if (status.code() == told) error = MakeError(code, MessageOf(status));
   }
-  if (status.code() != StatusCode::kUnimplemented) return;
-  error = MakeError(ErrorCode::kUnsupported, "the broker is too old for this call; upgrade it");
 }
 
 class HistoryCall final : public FetchCall {
@@ -281,10 +279,7 @@ class HistoryCall final : public FetchCall {
     answer.no_log = status.code() == StatusCode::kNotFound;
     if (!status.ok()) answer.error = FromStatus(status);
     if (!stream_->fetches()) TranslateAdminStatus(status, answer.error);
-    if (status.code() == StatusCode::kUnimplemented && stream_->fetches()) {
-      answer.error =
-          MakeError(ErrorCode::kUnsupported, "the broker does not support replay topics");
-    } else if (!status.ok() && !heard_ && answer.error.code == Error::kConnectionLost) {
+    if (!status.ok() && !heard_ && answer.error.code == Error::kConnectionLost) {
       answer.error.text = ExplainConnectFailure(answer.error.text, stream_->tls());
     }
     return answer;

@@ -93,7 +93,7 @@ bool ReadRoutes::closed() const {
 
 ReadQuery ReadQuery::OfFetch(std::string_view topic, const FetchOptions& options,
                              std::string first) {
-  ReadQuery query = QueryOf(topic, options.patience, std::move(first));
+  ReadQuery query = QueryOf(topic, options.timeout, std::move(first));
   if (options.start.kind() == Start::Kind::kResume) {
     query.wrong = MakeError(ErrorCode::kBadStart, "a fetch cannot start at a Resume position");
     return query;
@@ -115,18 +115,13 @@ ReadQuery ReadQuery::OfCount(std::string_view topic, std::chrono::milliseconds p
                              std::string first) {
   ReadQuery query = QueryOf(topic, patience, std::move(first));
   query.request.set_count_values(true);
-  // Brokers that cannot count either refuse this start, or send the values, which are counted here.
   query.request.mutable_from()->set_state(true);
   return query;
 }
 
 HistoryRead::HistoryRead(ReadRoutes& routes, ReadQuery query, Fetcher::Reader reader,
                          Visitors visitors)
-    : routes_(routes),
-      query_(std::move(query)),
-      reader_(reader),
-      visitors_(visitors),
-      keys_(query_.request.keys().begin(), query_.request.keys().end()) {}
+    : routes_(routes), query_(std::move(query)), reader_(reader), visitors_(visitors) {}
 
 HistoryRead::~HistoryRead() {
   if (call_ == nullptr) return;
@@ -169,7 +164,8 @@ bool HistoryRead::Take(FetchCall::Answer answer) {
   const bool reused = call_->reused();
   routes_.Leave(std::exchange(call_, nullptr));
   // A node that stops may close the connection between a key's entry and the end of the call.
-  const bool has_entry = has_visited_ && keys_.size() == 1 && query_.request.from().state();
+  const bool has_entry =
+      has_visited_ && query_.request.keys_size() == 1 && query_.request.from().state();
   if (has_entry && result_.error.code == Error::kConnectionLost) result_.error = Error();
   if (has_visited_ || has_gap_ || !TryElsewhere(result_)) return false;
   if (reused && result_.error.code == Error::kConnectionLost) {
@@ -194,7 +190,6 @@ bool HistoryRead::Visit(FrameBytes bytes) {
     const Record& record = batch->records[i];
     ++result_.messages;
     if (record.position) result_.next = {record.position->epoch, record.position->offset + 1};
-    if (!keys_.empty() && !keys_.contains(record.view.key)) continue;
     has_visited_ = true;
     if (!visitors_.on_message(Message(RecordOf(batch, i)))) return false;
   }

@@ -92,8 +92,6 @@ class HistoryRead {
   const ReadQuery query_;
   const Fetcher::Reader reader_;
   const Visitors visitors_;
-  // Older brokers ignore the request's keys, and send all messages.
-  const std::unordered_set<std::string_view> keys_;
   std::vector<std::string> endpoints_;
   size_t next_endpoint_ = 0;
   Fetcher::Connection connection_ = Fetcher::Connection::kIdleOrNew;

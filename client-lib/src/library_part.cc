@@ -21,13 +21,8 @@ bool LibraryPart::Open() {
 
 void LibraryPart::Subscribe() {
   if (stage_ == Stage::kClosed) return;
-  const std::optional<std::string> user = core_.user();
-  if (!user) {
-    return Fail(MakeError(ErrorCode::kUnsupported,
-                          "the broker is too old for requests, members and leases; upgrade it"));
-  }
   constexpr size_t kIdBytes = 12;
-  own_topic_ = ClientTopic{kind_, *user}.Name(RandomBytes(kIdBytes));
+  own_topic_ = ClientTopic{kind_, core_.user()}.Name(RandomBytes(kIdBytes));
   SubscribeOptions options;
   options.on_confirmed = Queued([this] {
     if (stage_ != Stage::kOpening) return;

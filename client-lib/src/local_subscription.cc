@@ -44,7 +44,6 @@ Gap HoleBefore(std::string_view topic, const Position& wanted, const Position& g
 
 LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
                                      SubscribeOptions options,
-                                     const std::optional<std::vector<std::string>>& keys,
                                      std::shared_ptr<CallbackRunner> runner,
                                      std::shared_ptr<DeliveryCounts> counts, Calls calls)
     : filter_(std::move(filter)),
@@ -59,18 +58,18 @@ LocalSubscription::LocalSubscription(TopicFilter filter, MessageHandler handler,
       replay_(options.start.has_value()),
       is_mirror_(calls.on_values != nullptr),
       on_values_(std::move(calls.on_values)),
-      on_caught_up_(std::move(calls.on_caught_up)),
       on_complete_(std::move(calls.on_complete)),
       handler_(std::move(handler)),
       options_(std::move(options)),
       strands_(replay_ ? ReplayQueuePolicy(overflow_) : overflow_,
-               static_cast<size_t>(std::max(options_.parallel, 1)), options_.queue_messages_max,
+               static_cast<size_t>(std::max(options_.concurrency, 1)), options_.queue_messages_max,
                options_.queue_bytes_max),
       on_end_(std::move(calls.on_end)),
       progress_(replay_ ? *options_.start : Start::Now()),
-      selective_(keys || (replay_ && options_.start->with_values())),
-      keys_(keys ? std::optional<KeySet>({keys->begin(), keys->end()}) : std::nullopt),
-      awaits_caught_up_(on_caught_up_ != nullptr) {}
+      selective_(options_.keys || (replay_ && options_.start->with_values())),
+      keys_(options_.keys ? std::optional<KeySet>({options_.keys->begin(), options_.keys->end()})
+                          : std::nullopt),
+      awaits_caught_up_(options_.on_caught_up != nullptr) {}
 
 bool LocalSubscription::CutThrough(const std::shared_ptr<const DeliverBatch>& batch,
                                    const std::vector<TopicRun>& runs) {
@@ -730,7 +729,7 @@ void LocalSubscription::Handle(QueuedEvent& event) {
       if (options_.on_refused) options_.on_refused(error());
       return;
     case QueuedEvent::Kind::kCaughtUp:
-      if (on_caught_up_) on_caught_up_();
+      if (options_.on_caught_up) options_.on_caught_up();
       return;
     case QueuedEvent::Kind::kComplete:
       if (on_complete_) on_complete_();
@@ -747,14 +746,12 @@ void LocalSubscription::DropHandlersIfEnded() {
   MessageHandler handler;
   SubscribeOptions options;
   ValuesCall on_values;
-  std::function<void()> on_caught_up;
   std::function<void()> on_complete;
   MutexLock lock(mutex_);
   if (stage_ != Stage::kEnded || strands_.running() > 0) return;
   handler = std::exchange(handler_, nullptr);
   options = std::exchange(options_, SubscribeOptions());
   on_values = std::exchange(on_values_, nullptr);
-  on_caught_up = std::exchange(on_caught_up_, nullptr);
   on_complete = std::exchange(on_complete_, nullptr);
 }
 

@@ -81,7 +81,6 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
     ValuesCall on_values{};
     // Of a server: gets the messages that the handler has not had when the subscription ends.
     MessageHandler decline{};
-    std::function<void()> on_caught_up{};
     // Of a Mirror: the handler has had the values of all topics.
     std::function<void()> on_complete{};
     // Of a live subscription: runs on the thread that confirms it, not on the executor.
@@ -89,7 +88,6 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   };
 
   LocalSubscription(TopicFilter filter, MessageHandler handler, SubscribeOptions options,
-                    const std::optional<std::vector<std::string>>& keys,
                     std::shared_ptr<CallbackRunner> runner, std::shared_ptr<DeliveryCounts> counts,
                     Calls calls);
 
@@ -230,7 +228,6 @@ class LocalSubscription : public std::enable_shared_from_this<LocalSubscription>
   const bool replay_;
   const bool is_mirror_;
   ValuesCall on_values_;
-  std::function<void()> on_caught_up_;
   std::function<void()> on_complete_;
   // Only called by running drains, until there can be none.
   MessageHandler handler_;

@@ -18,7 +18,7 @@ std::chrono::system_clock::time_point Message::time() const {
       std::chrono::microseconds(record_->view.time_unix_us));
 }
 std::optional<Position> Message::position() const { return record_->position; }
-uint32_t Message::tries() const { return record_->tries; }
+uint32_t Message::attempt() const { return record_->attempt; }
 
 std::string Message::uid() const {
   const std::optional<Position>& position = record_->position;

@@ -37,17 +37,17 @@ constexpr size_t kHeadBytesMax = 64;
 // Deadlines are looked for in all pending publishes at once, so not more often than this.
 constexpr Duration kExpireInterval = std::chrono::milliseconds(5);
 
-AddOutcome FromWire(const v1::PublishOutcome& wire_outcome) {
-  AddOutcome outcome;
+AddResult FromWire(const v1::PublishOutcome& wire_outcome) {
+  AddResult outcome;
   switch (wire_outcome.outcome()) {
     case v1::OUTCOME_OK:
-      outcome.kind = PublishOutcome::Kind::kOk;
+      outcome.kind = PublishResult::Kind::kOk;
       break;
     case v1::OUTCOME_FAILED:
-      outcome.kind = PublishOutcome::Kind::kFailed;
+      outcome.kind = PublishResult::Kind::kFailed;
       break;
     default:
-      outcome.kind = PublishOutcome::Kind::kUnknown;
+      outcome.kind = PublishResult::Kind::kUnknown;
       break;
   }
   outcome.achieved = static_cast<AckLevel>(
@@ -58,11 +58,11 @@ AddOutcome FromWire(const v1::PublishOutcome& wire_outcome) {
   outcome.subscribers = wire_outcome.subscribers();
   outcome.nodes = wire_outcome.nodes();
   if (wire_outcome.has_sum()) outcome.sum = wire_outcome.sum();
-  if (outcome.kind != PublishOutcome::Kind::kOk) {
+  if (outcome.kind != PublishResult::Kind::kOk) {
     outcome.error = ReasonFromWire(wire_outcome.error());
-  } else if (wire_outcome.idempotent()) {
-    outcome.error.retry_after_ms = PublishOutcome::kIdempotentFlag |
-                                   (wire_outcome.duplicate() ? PublishOutcome::kDuplicateFlag : 0);
+  } else {
+    outcome.is_idempotent = wire_outcome.idempotent();
+    outcome.is_duplicate = wire_outcome.duplicate();
   }
   return outcome;
 }
@@ -84,7 +84,7 @@ void SettledPublish::Tell() {
     } else if constexpr (std::is_same_v<Told, AwaitedOutcome*>) {
       told->outcome = std::move(outcome);
       told->told.notify_one();
-    } else if constexpr (std::is_invocable_v<Told, const AddOutcome&>) {
+    } else if constexpr (std::is_invocable_v<Told, const AddResult&>) {
       told(outcome);
     } else {
       told.set_value(std::move(outcome));
@@ -113,9 +113,6 @@ void PublishQueue::Add(std::string_view topic, std::string_view payload,
     pending.offset = static_cast<uint32_t>(buffer.size());
     pending.size = static_cast<uint32_t>(field_size);
     pending.ack = AckOf(options);
-    if (!options.idempotency_key.empty()) {
-      pending.has_idempotency_key = has_seen_idempotency_key_ = true;
-    }
     pending.done = std::move(done);
     AppendPublish(topic, payload, options, publish_size, &buffer);
   };
@@ -151,30 +148,10 @@ PublishQueue::Chunk& PublishQueue::ChunkFor(size_t field_size) {
 SettledPublish PublishQueue::Refuse(Completion done, Error error) {
   ++counts_.published;
   ++counts_.failed;
-  AddOutcome outcome;
-  outcome.kind = PublishOutcome::Kind::kFailed;
+  AddResult outcome;
+  outcome.kind = PublishResult::Kind::kFailed;
   outcome.error = std::move(error);
   return {std::move(done), std::move(outcome)};
-}
-
-void PublishQueue::RefuseIdempotencyKeys(std::vector<SettledPublish>* settled) {
-  if (!has_seen_idempotency_key_) return;
-  const auto refuse = [&](Pending& pending, PublishOutcome::Kind kind) {
-    if (pending.settled || !pending.has_idempotency_key) return false;
-    SettleNot(pending, kind,
-              MakeError(ErrorCode::kUnsupported,
-                        "the broker does not support idempotency keys; upgrade it"),
-              settled);
-    return true;
-  };
-  for (Batch& batch : again_) {
-    for (Pending& pending : batch.entries) refuse(pending, PublishOutcome::Kind::kUnknown);
-  }
-  for (Chunk& chunk : chunks_) {
-    for (Pending& pending : chunk.entries) {
-      if (refuse(pending, PublishOutcome::Kind::kFailed)) chunk.settled_bytes += pending.size;
-    }
-  }
 }
 
 std::optional<OutFrame> PublishQueue::TakeFrame(size_t frame_bytes_max,
@@ -212,7 +189,7 @@ std::optional<OutFrame> PublishQueue::TakeAgain(size_t frame_bytes_max,
       Pending& pending = front.entries[at];
       if (!pending.settled && kHeadBytesMax + pending.size > frame_bytes_max) {
         // An earlier session may have taken it in.
-        SettleNot(pending, PublishOutcome::Kind::kUnknown,
+        SettleNot(pending, PublishResult::Kind::kUnknown,
                   MakeError(ErrorCode::kPayloadTooLarge,
                             "the message exceeds the broker's maximum frame size"),
                   settled);
@@ -290,7 +267,7 @@ PublishQueue::Chunk PublishQueue::SplitFront(size_t bytes_max,
   for (Pending& pending : front.entries) {
     if (kHeadBytesMax + pending.size > bytes_max) {
       front.settled_bytes += pending.size;
-      SettleNot(pending, PublishOutcome::Kind::kFailed,
+      SettleNot(pending, PublishResult::Kind::kFailed,
                 MakeError(ErrorCode::kPayloadTooLarge,
                           "the message exceeds the broker's maximum frame size"),
                 settled);
@@ -370,7 +347,7 @@ uint64_t PublishQueue::SettleRun(const v1::PublishOutcome& outcome, uint64_t mos
   const uint64_t end = std::min({outcome.sequence() + std::max<uint64_t>(outcome.count(), 1),
                                  in_flight_.back().end_sequence(), first + most});
   if (first >= end) return 0;
-  AddOutcome told = FromWire(outcome);
+  AddResult told = FromWire(outcome);
   if (told.position) told.position->offset += first - outcome.sequence();
   auto batch = std::prev(std::upper_bound(
       in_flight_.begin(), in_flight_.end(), first,
@@ -385,15 +362,15 @@ uint64_t PublishQueue::SettleRun(const v1::PublishOutcome& outcome, uint64_t mos
   return end - first;
 }
 
-void PublishQueue::SettleAs(const Batch& batch, Pending& pending, const AddOutcome& told,
+void PublishQueue::SettleAs(const Batch& batch, Pending& pending, const AddResult& told,
                             std::vector<SettledPublish>* settled) {
   if (pending.settled) return;
-  AddOutcome outcome = told;
+  AddResult outcome = told;
   // This time it is certainly not there; of the time before nobody can say.
-  if (batch.again && told.kind == PublishOutcome::Kind::kFailed && !IsFinal(told.error)) {
-    outcome.kind = PublishOutcome::Kind::kUnknown;
+  if (batch.again && told.kind == PublishResult::Kind::kFailed && !IsFinal(told.error)) {
+    outcome.kind = PublishResult::Kind::kUnknown;
   }
-  if (outcome.kind != PublishOutcome::Kind::kFailed) {
+  if (outcome.kind != PublishResult::Kind::kFailed) {
     NotePassed(batch, pending, settled);
   } else if (OnRejected(batch, pending, outcome.error)) {
     return;
@@ -449,7 +426,7 @@ void PublishQueue::LoseInFlight(std::vector<SettledPublish>* settled) {
     for (Pending& pending : batch->entries) {
       if (!pending.settled && pending.ack < AckLevel::kStored) {
         NotePassed(*batch, pending, settled);
-        SettleNot(pending, PublishOutcome::Kind::kUnknown, error, settled);
+        SettleNot(pending, PublishResult::Kind::kUnknown, error, settled);
       }
     }
     if (AnyUnsettled(*batch)) again_.push_front(std::move(*batch));
@@ -463,7 +440,7 @@ void PublishQueue::Expire(Instant now, std::vector<SettledPublish>* settled, con
   if (now < next_deadline_) return;
   const Error error = why ? why : MakeError(ErrorCode::kTimeout);
   Instant next = Instant::max();
-  const auto visit = [&](Pending& pending, PublishOutcome::Kind kind) {
+  const auto visit = [&](Pending& pending, PublishResult::Kind kind) {
     if (pending.settled) return false;
     if (pending.deadline > now) {
       next = std::min(next, pending.deadline);
@@ -475,14 +452,14 @@ void PublishQueue::Expire(Instant now, std::vector<SettledPublish>* settled, con
   for (auto* batches : {&in_flight_, &again_}) {
     for (Batch& batch : *batches) {
       for (Pending& pending : batch.entries) {
-        if (visit(pending, PublishOutcome::Kind::kUnknown)) NotePassed(batch, pending, settled);
+        if (visit(pending, PublishResult::Kind::kUnknown)) NotePassed(batch, pending, settled);
       }
     }
   }
   std::erase_if(again_, [](const Batch& batch) { return !AnyUnsettled(batch); });
   for (Chunk& chunk : chunks_) {
     for (Pending& pending : chunk.entries) {
-      if (visit(pending, PublishOutcome::Kind::kFailed)) chunk.settled_bytes += pending.size;
+      if (visit(pending, PublishResult::Kind::kFailed)) chunk.settled_bytes += pending.size;
     }
     // Without this, one long deadline among many short ones could hold their bytes for ever.
     if (chunk.settled_bytes * 2 > chunk.buffer.size()) Compact(chunk);
@@ -500,13 +477,13 @@ void PublishQueue::CloseAll(std::vector<SettledPublish>* settled) {
   for (auto* batches : {&in_flight_, &again_}) {
     for (Batch& batch : *batches) {
       for (Pending& pending : batch.entries) {
-        if (!pending.settled) SettleNot(pending, PublishOutcome::Kind::kUnknown, error, settled);
+        if (!pending.settled) SettleNot(pending, PublishResult::Kind::kUnknown, error, settled);
       }
     }
   }
   for (Chunk& chunk : chunks_) {
     for (Pending& pending : chunk.entries) {
-      if (!pending.settled) SettleNot(pending, PublishOutcome::Kind::kFailed, error, settled);
+      if (!pending.settled) SettleNot(pending, PublishResult::Kind::kFailed, error, settled);
     }
   }
   in_flight_.clear();
@@ -536,17 +513,17 @@ bool PublishQueue::PipelineSettledThrough(uint64_t id) const {
   return true;
 }
 
-void PublishQueue::Settle(Pending& pending, AddOutcome&& outcome,
+void PublishQueue::Settle(Pending& pending, AddResult&& outcome,
                           std::vector<SettledPublish>* settled) {
   switch (outcome.kind) {
-    case PublishOutcome::Kind::kOk:
+    case PublishResult::Kind::kOk:
       ++counts_.ok;
       break;
-    case PublishOutcome::Kind::kFailed:
+    case PublishResult::Kind::kFailed:
       ++counts_.failed;
       if (std::holds_alternative<std::monostate>(pending.done)) unheard_failure_ = outcome.error;
       break;
-    case PublishOutcome::Kind::kUnknown:
+    case PublishResult::Kind::kUnknown:
       ++counts_.unknown;
       abandoned_through_ = std::max(abandoned_through_, pending.sequence);
       break;
@@ -564,15 +541,15 @@ void PublishQueue::Settle(Pending& pending, AddOutcome&& outcome,
 }
 
 void PublishQueue::SettleOk(Pending& pending, std::vector<SettledPublish>* settled) {
-  AddOutcome outcome;
-  outcome.kind = PublishOutcome::Kind::kOk;
+  AddResult outcome;
+  outcome.kind = PublishResult::Kind::kOk;
   outcome.achieved = pending.ack;
   Settle(pending, std::move(outcome), settled);
 }
 
-void PublishQueue::SettleNot(Pending& pending, PublishOutcome::Kind kind, const Error& error,
+void PublishQueue::SettleNot(Pending& pending, PublishResult::Kind kind, const Error& error,
                              std::vector<SettledPublish>* settled) {
-  AddOutcome outcome;
+  AddResult outcome;
   outcome.kind = kind;
   outcome.error = error;
   Settle(pending, std::move(outcome), settled);

@@ -46,22 +46,22 @@ namespace belfry::client {
 
 // A callback of the library itself. It runs on the thread that learns the outcome.
 struct InPlaceCallback {
-  void operator()(const AddOutcome& outcome) const { call(outcome); }
+  void operator()(const AddResult& outcome) const { call(outcome); }
   AddCallback call;
 };
 
 // Of a thread that waits with ClientCore's mutex, which guards it.
 struct AwaitedOutcome {
-  std::optional<PublishOutcome> outcome;
+  std::optional<PublishResult> outcome;
   Condition told;
 };
 
 // What receives the outcome: nothing, a future, a callback, or a waiting thread.
-using Completion = std::variant<std::monostate, std::promise<PublishOutcome>, PublishCallback,
-                                std::promise<AddOutcome>, InPlaceCallback, AwaitedOutcome*>;
+using Completion = std::variant<std::monostate, std::promise<PublishResult>, PublishCallback,
+                                std::promise<AddResult>, InPlaceCallback, AwaitedOutcome*>;
 
 struct SettledPublish {
-  SettledPublish(Completion&& to, AddOutcome&& result, size_t bytes = 0)
+  SettledPublish(Completion&& to, AddResult&& result, size_t bytes = 0)
       : done(std::move(to)), outcome(std::move(result)), callback_bytes(bytes) {}
 
   // Once.
@@ -69,7 +69,7 @@ struct SettledPublish {
 
   Completion done;
   // A callback gets it as what it is: see CallbackOf.
-  AddOutcome outcome;
+  AddResult outcome;
   // Still counted against the bound until a callback has run: see ReleaseCallbackBytes.
   size_t callback_bytes = 0;
 };
@@ -107,8 +107,6 @@ class PublishQueue {
   // Counts a publish that failed before it was added.
   SettledPublish Refuse(Completion done, Error error);
 
-  // Settles the unsent publishes that have an idempotency key, for a broker that would ignore it.
-  void RefuseIdempotencyKeys(std::vector<SettledPublish>* settled);
   // The next frame of at most `frame_bytes_max`, if there is one and the broker may be given more.
   // What is too large for any frame is settled.
   std::optional<OutFrame> TakeFrame(size_t frame_bytes_max, std::vector<SettledPublish>* settled);
@@ -150,7 +148,6 @@ class PublishQueue {
     uint32_t offset = 0;
     uint32_t size = 0;
     AckLevel ack = AckLevel::kAccepted;
-    bool has_idempotency_key = false;
     bool settled = false;
     Completion done;
   };
@@ -204,15 +201,15 @@ class PublishQueue {
   // As SettledThrough, but without the held publishes.
   bool PipelineSettledThrough(uint64_t id) const;
 
-  void Settle(Pending& pending, AddOutcome&& outcome, std::vector<SettledPublish>* settled);
+  void Settle(Pending& pending, AddResult&& outcome, std::vector<SettledPublish>* settled);
   // What the broker has told of a run of sequences, as far as they are in flight and `most` are
   // enough. Returns how many those are.
   uint64_t SettleRun(const v1::PublishOutcome& outcome, uint64_t most,
                      std::vector<SettledPublish>* settled);
-  void SettleAs(const Batch& batch, Pending& pending, const AddOutcome& told,
+  void SettleAs(const Batch& batch, Pending& pending, const AddResult& told,
                 std::vector<SettledPublish>* settled);
   void SettleOk(Pending& pending, std::vector<SettledPublish>* settled);
-  void SettleNot(Pending& pending, PublishOutcome::Kind kind, const Error& error,
+  void SettleNot(Pending& pending, PublishResult::Kind kind, const Error& error,
                  std::vector<SettledPublish>* settled);
   void PopSettled();
   static void Compact(Chunk& chunk);
@@ -242,7 +239,6 @@ class PublishQueue {
   // The highest sequence that has ended UNKNOWN.
   uint64_t abandoned_through_ = 0;
   uint64_t last_id_ = 0;
-  bool has_seen_idempotency_key_ = false;
   size_t bytes_ = 0;
   Instant next_deadline_ = Instant::max();
   PublishCounts counts_;

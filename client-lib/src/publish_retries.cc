@@ -116,7 +116,7 @@ void PublishQueue::Resend(Retry retry) {
 void PublishQueue::Drop(const HeldTopic& topic, Retry& retry,
                         std::vector<SettledPublish>* settled) {
   held_bytes_ -= retry.field.size() + kOverheadBytes;
-  SettleNot(retry.pending, PublishOutcome::Kind::kFailed, topic.error, settled);
+  SettleNot(retry.pending, PublishResult::Kind::kFailed, topic.error, settled);
 }
 
 }  // namespace belfry::client

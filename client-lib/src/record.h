@@ -26,7 +26,7 @@ struct Record {
   std::string_view encoded;
   wire::MessageView view;
   std::optional<Position> position;
-  uint32_t tries = 1;
+  uint32_t attempt = 1;
   // When it reached this process, less the time that it had waited in a group.
   Instant arrived{};
   // Null but for a worker. It lives as long as the record.

@@ -92,13 +92,13 @@ void Requests::Send(const std::string& id) {
     topic = ClientTopic{ClientTopic::Kind::kKey, request.topic}.Name(options.key);
   }
   core_.PublishInPlace(topic, std::exchange(request.payload, {}), options,
-                       Queued([this, id](const AddOutcome& outcome) { OnPublished(id, outcome); }));
+                       Queued([this, id](const AddResult& outcome) { OnPublished(id, outcome); }));
 }
 
-void Requests::OnPublished(const std::string& id, const PublishOutcome& outcome) {
+void Requests::OnPublished(const std::string& id, const PublishResult& outcome) {
   const auto found = open_.find(id);
   // If the publish result is unknown, replies may still arrive.
-  if (found == open_.end() || outcome.kind == PublishOutcome::Kind::kUnknown) return;
+  if (found == open_.end() || outcome.kind == PublishResult::Kind::kUnknown) return;
   if (!outcome.ok()) return Finish(id, outcome.error);
   found->second.subscribers = outcome.subscribers;
   FinishIfAnswered(id);

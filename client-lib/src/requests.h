@@ -61,7 +61,7 @@ class Requests final : public LibraryPart {
   void OnFailed(const Error& error) override;
   std::string NewId();
   void Send(const std::string& id);
-  void OnPublished(const std::string& id, const PublishOutcome& outcome);
+  void OnPublished(const std::string& id, const PublishResult& outcome);
   void FinishIfAnswered(const std::string& id);
   void Finish(const std::string& id, Error error);
 

@@ -75,7 +75,7 @@ void Serving::Decline(std::string_view subscriber, const Message& request) {
   // Publish in place, because this may be the network thread, which must not wait for buffer space.
   core_.PublishInPlace(envelope.mailbox(), "",
                        envelope.ReplyOptions("the server closed before it started the request"),
-                       [](const AddOutcome&) {});
+                       [](const AddResult&) {});
 }
 
 void Serving::Reply(const Message& request, std::string_view payload,

@@ -173,7 +173,6 @@ std::optional<OutFrame> SessionMachine::NextFrame(Instant now, SessionEffects* e
       frame = subscriptions_.NextFrame(limit, frame_bytes_max_, &effects->too_large);
       // A single message may be larger than a usual frame.
       if (!frame) {
-        if (!takes_idempotency_keys_) publishes_.RefuseIdempotencyKeys(&effects->settled);
         frame = publishes_.TakeFrame(frame_bytes_max_, &effects->settled);
         publishes_in_flight_ = frame.has_value();
       }
@@ -219,10 +218,11 @@ Instant SessionMachine::NextPing(Instant now) const {
 std::optional<bool> SessionMachine::OnWelcome(const v1::Welcome& welcome, Instant now,
                                               SessionEffects* effects) {
   if (phase_ != Phase::kOpening) return std::nullopt;
-  if (settings_.observer && !welcome.observer()) {
-    EndNow(MakeError(ErrorCode::kUnsupported,
-                     "the broker is too old for observers, and would count this client as a "
-                     "subscriber"),
+  // The first release with this flag is 0.6.
+  if (!welcome.idempotency_keys()) {
+    EndNow(MakeError(ErrorCode::kVersionMismatch,
+                     "the broker is older than 0.6; upgrade its cluster through 0.6, or with all "
+                     "nodes stopped"),
            effects);
     return std::nullopt;
   }
@@ -241,7 +241,6 @@ std::optional<bool> SessionMachine::OnWelcome(const v1::Welcome& welcome, Instan
   const v1::Limits& limits = welcome.limits();
   payload_bytes_max_ = limits.payload_bytes() > 0 ? limits.payload_bytes() : kPayloadBytesUnknown;
   frame_bytes_max_ = limits.frame_bytes() > 0 ? limits.frame_bytes() : kFrameBytesUnknown;
-  takes_idempotency_keys_ = welcome.idempotency_keys();
 
   const bool resumed = welcome.resumed() && !resume_token_.empty();
   if (resumed) {
@@ -351,7 +350,8 @@ void SessionMachine::OnClosed(Error reason, Instant now, SessionEffects* effects
   contact_.OnEnd(now);
   if (!end_reason_.ok()) reason = std::exchange(end_reason_, Error());
   not_let_in_ = Error();
-  if (reason.code == Error::kUnauthenticated || reason.code == Error::kPermissionDenied) {
+  if (reason.code == Error::kUnauthenticated || reason.code == Error::kPermissionDenied ||
+      reason.code == Error::kVersionMismatch) {
     // The broker does not change its mind by being asked.
     not_let_in_ = reason;
     retry_at_ = DeadlineAfter(now, backoff_.Longest());

@@ -217,7 +217,6 @@ class SessionMachine {
   bool ack_due_ = false;
   size_t payload_bytes_max_;
   size_t frame_bytes_max_;
-  bool takes_idempotency_keys_ = false;
 
   // From Welcome to OnClosed.
   std::optional<Instant> live_since_;

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include "client-lib/src/current_options.h"
 #include "client-lib/src/make_error.h"
 #include "client-lib/src/positions_json.h"
 
@@ -44,8 +43,7 @@ Error StoreError(std::string_view topic, std::string_view name, const Error& cau
 
 TopicPositionStore::TopicPositionStore(std::string topic, const ClientOptions& options, Login login)
     : topic_(std::move(topic)),
-      client_(Client::Create(OptionsForStore(*client::CurrentOptions(options)), std::move(login),
-                             &bad_options_)) {}
+      client_(Client::Create(OptionsForStore(options), std::move(login), &bad_options_)) {}
 
 Error TopicPositionStore::Load(const std::string& name, std::optional<Positions>* positions) {
   if (client_ == nullptr) return StoreError(topic_, name, bad_options_);
@@ -71,7 +69,7 @@ Error TopicPositionStore::Save(const std::string& name, const Positions& positio
   }
   PutOptions options;
   options.timeout = kBrokerPatience;
-  const PublishOutcome outcome =
+  const PublishResult outcome =
       client_->Put(topic_, name, client::PositionsToJson(positions), options).get();
   last_save_failed_ = !outcome.ok();
   return outcome.ok() ? Error() : StoreError(topic_, name, outcome.error);

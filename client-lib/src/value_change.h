@@ -40,15 +40,15 @@ inline PublishOptions ChangeOf(std::string_view key, const PutOptions& put,
 }
 
 // Returns the options of a fetch that reads the value of one key.
-inline FetchOptions ValueOf(std::string_view key, std::chrono::milliseconds patience) {
-  return {.start = Start::State(), .patience = patience, .keys = {std::string(key)}};
+inline FetchOptions ValueOf(std::string_view key, std::chrono::milliseconds timeout) {
+  return {.start = Start::State(), .timeout = timeout, .keys = {std::string(key)}};
 }
 
-// The downcast is safe, because every result that a PublishQueue reports is an AddOutcome.
+// The downcast is safe, because every result that a PublishQueue reports is an AddResult.
 inline PublishCallback CallbackOf(AddCallback done) {
   if (!done) return nullptr;
-  return [done = std::move(done)](const PublishOutcome& outcome) {
-    done(static_cast<const AddOutcome&>(outcome));
+  return [done = std::move(done)](const PublishResult& outcome) {
+    done(static_cast<const AddResult&>(outcome));
   };
 }
 

@@ -113,7 +113,7 @@ void MeasurePublishes(const Broker& broker) {
   while (Clock::now() - start < kMeasured) {
     for (int i = 0; i < 64; ++i) {
       client->Publish("bench.nobody", payload, {},
-                      [&](const PublishOutcome& outcome) { ok += outcome.ok() ? 1 : 0; });
+                      [&](const PublishResult& outcome) { ok += outcome.ok() ? 1 : 0; });
     }
     published += 64;
   }

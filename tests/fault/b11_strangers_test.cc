@@ -32,7 +32,7 @@ ControlFrame Greeting() {
   ControlFrame frame;
   peer::v1::Hello& hello = *frame.mutable_hello();
   hello.set_min_version(1);
-  hello.set_max_version(1);
+  hello.set_max_version(2);
   hello.set_cluster_id("belfry");
   hello.set_to("a");
   hello.mutable_self()->set_node_id("stranger");

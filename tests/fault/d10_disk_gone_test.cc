@@ -71,7 +71,7 @@ void ExpectLiveTopicsOnly(StoreBroker& broker, const std::string& why) {
                              testing::HasSubstr(why), testing::HasSubstr(broker.store())));
 }
 
-PublishOutcome PublishStored(StoreBroker& broker, const std::string& payload) {
+PublishResult PublishStored(StoreBroker& broker, const std::string& payload) {
   PublishOptions stored;
   stored.ack = AckLevel::kStored;
   stored.timeout = std::chrono::minutes(5);
@@ -97,7 +97,7 @@ TEST(D10DiskGone, ReadOnlyForGood) {
   disk.Remount();
   ASSERT_TRUE(disk.mounted());
   broker.process().Start();
-  const PublishOutcome second = PublishStored(broker, "second");
+  const PublishResult second = PublishStored(broker, "second");
   EXPECT_TRUE(second.ok() && second.position) << second.error.text;
 }
 
@@ -105,7 +105,7 @@ TEST(D10DiskGone, OfAnotherOwner) {
   StoreBroker broker(
       {.launcher = {"/usr/bin/setpriv", "--bounding-set", "-dac_override,-dac_read_search"}});
   ASSERT_TRUE(broker.serving());
-  const PublishOutcome first = PublishStored(broker, "first");
+  const PublishResult first = PublishStored(broker, "first");
   ASSERT_TRUE(first.ok() && first.position) << first.error.text;
   // The files of RocksDB alone: not damage, with which the process would end for good.
   for (const std::string part : {"/db", ""}) {
@@ -123,7 +123,7 @@ TEST(D10DiskGone, OfAnotherOwner) {
   // Once repaired, it need not wait for a minute to pass.
   broker.process().Kill();
   broker.process().Start();
-  const PublishOutcome second = PublishStored(broker, "second");
+  const PublishResult second = PublishStored(broker, "second");
   ASSERT_TRUE(second.ok() && second.position) << second.error.text;
   EXPECT_EQ(second.position->epoch, first.position->epoch);
 }
@@ -135,7 +135,7 @@ TEST(D10DiskGone, Removed) {
   auto client = Client::Create(QuickOptions(broker.address()));
   PublishOptions stored;
   stored.ack = AckLevel::kStored;
-  const PublishOutcome first = client->Publish("log.a", "first", stored).get();
+  const PublishResult first = client->Publish("log.a", "first", stored).get();
   ASSERT_TRUE(first.ok() && first.position);
   // The broker may write a file while they are being removed.
   ASSERT_TRUE(WaitFor([&] {
@@ -146,7 +146,7 @@ TEST(D10DiskGone, Removed) {
   broker.process().Kill();
   broker.process().Start();
   ASSERT_FALSE(HasFatalFailure());
-  const PublishOutcome second = client->Publish("log.a", "second", stored).get();
+  const PublishResult second = client->Publish("log.a", "second", stored).get();
   ASSERT_TRUE(second.ok() && second.position) << second.error.text;
   EXPECT_NE(second.position->epoch, first.position->epoch);
 }
@@ -160,7 +160,7 @@ TEST(D10DiskGone, NotAllowed) {
   PublishOptions stored;
   stored.ack = AckLevel::kStored;
   stored.timeout = std::chrono::minutes(5);
-  const PublishOutcome first = client->Publish("log.a", "first", stored).get();
+  const PublishResult first = client->Publish("log.a", "first", stored).get();
   ASSERT_TRUE(first.ok() && first.position) << first.error.text;
   broker.process().Kill();
   fs::permissions(broker.store(), fs::perms::none);
@@ -171,7 +171,7 @@ TEST(D10DiskGone, NotAllowed) {
   fs::permissions(broker.store(), fs::perms::owner_all);
   broker.process().Start();
   ASSERT_FALSE(HasFatalFailure());
-  const PublishOutcome second = client->Publish("log.a", "second", stored).get();
+  const PublishResult second = client->Publish("log.a", "second", stored).get();
   ASSERT_TRUE(second.ok() && second.position) << second.error.text;
   EXPECT_EQ(second.position->epoch, first.position->epoch);
   EXPECT_EQ(second.position->offset, first.position->offset + 1);

@@ -52,7 +52,7 @@ void FillUpAndFree(const std::string& disk, uint64_t seed, int rounds, Tally* ta
     EXPECT_TRUE(WaitFor(
         [&] { return traffic.writer(0).last_error() == Error::kStoreFull || writers_wait(); }));
     for (int i = 0; i < 100; ++i) {
-      const PublishOutcome outcome = client->Publish("live.a", "x").get();
+      const PublishResult outcome = client->Publish("live.a", "x").get();
       ASSERT_TRUE(outcome.ok()) << outcome.error.text << broker.process().log();
     }
     EXPECT_TRUE(WaitFor([&] { return heard == 100u * static_cast<unsigned>(round); }));
@@ -87,12 +87,12 @@ TEST(D1FullDisk, DeletedTopicsGiveTheirRoomBack) {
   const auto fill_up = [&] {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(2);
     while (std::chrono::steady_clock::now() < deadline) {
-      std::vector<std::future<PublishOutcome>> outcomes;
+      std::vector<std::future<PublishResult>> outcomes;
       for (int i = 0; i < 30; ++i) {
         outcomes.push_back(client->Publish(topics[static_cast<size_t>(i) % 3], payload));
       }
       for (auto& outcome : outcomes) {
-        const PublishOutcome done = outcome.get();
+        const PublishResult done = outcome.get();
         if (done.error.code == Error::kStoreFull) return true;
       }
       if (broker.process().Ended()) return false;

@@ -75,7 +75,7 @@ struct Read {
 Read ReadAll(Client& client, const std::string& topic) {
   Read read;
   const FetchResult result =
-      client.Fetch(topic, {.patience = std::chrono::seconds(60)}, [&read](const Message& each) {
+      client.Fetch(topic, {.timeout = std::chrono::seconds(60)}, [&read](const Message& each) {
         EXPECT_EQ(each.position()->offset, read.payloads.size());
         read.epoch = each.position()->epoch;
         read.payloads.emplace_back(each.payload());

@@ -71,7 +71,7 @@ TEST(D8DiskErrors, ThreeTimesWithinAMinuteLeaveTheStoreOffline) {
   stored.ack = AckLevel::kStored;
   stored.timeout = std::chrono::minutes(5);
   ASSERT_TRUE(client->Publish("log.a", "first", stored).get().ok());
-  std::future<PublishOutcome> under_way;
+  std::future<PublishResult> under_way;
   for (int end = 1; end <= 3; ++end) {
     faults.Fail({.path_part = ".log", .times = DiskFaults::kForEver}, EIO);
     under_way = client->Publish("log.a", "second", stored);
@@ -87,7 +87,7 @@ TEST(D8DiskErrors, ThreeTimesWithinAMinuteLeaveTheStoreOffline) {
     }
   }
   // It may be there or not, and there is nobody to ask.
-  EXPECT_EQ(under_way.get().kind, PublishOutcome::Kind::kUnknown);
+  EXPECT_EQ(under_way.get().kind, PublishResult::Kind::kUnknown);
   EXPECT_THAT(broker.Readiness(), testing::HasSubstr("the store on disk is offline"));
   // Live topics are served, replay says why not.
   EXPECT_TRUE(client->Publish("live.a", "x").get().ok());

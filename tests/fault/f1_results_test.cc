@@ -114,8 +114,7 @@ void AddLogs(Town& town, std::vector<oracle::Event>& events) {
       }
       return true;
     };
-    EXPECT_TRUE(
-        reader->Fetch(ResultTopic(topic), {.patience = std::chrono::seconds(60)}, add).ok());
+    EXPECT_TRUE(reader->Fetch(ResultTopic(topic), {.timeout = std::chrono::seconds(60)}, add).ok());
   }
 }
 

@@ -19,10 +19,10 @@ int main(int argc, char** argv) {
   const auto client = belfry::Client::Create(options);
   const auto handle = [&](const belfry::Message& message) {
     if (pause_us != 0) usleep(pause_us);
-    ledger.Note(std::stoull(std::string(message.payload())), message.tries());
+    ledger.Note(std::stoull(std::string(message.payload())), message.attempt());
   };
   const belfry::Worker worker = client->Work(
       "g", "log.>", handle,
-      {.settings = {.deadline = std::chrono::seconds(2), .tries = 0, .order_by_key = true}});
+      {.settings = {.deadline = std::chrono::seconds(2), .order_by_key = true, .max_attempts = 0}});
   while (true) pause();
 }

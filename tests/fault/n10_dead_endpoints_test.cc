@@ -74,7 +74,7 @@ TEST(N10DeadEndpoints, WhatIsWrongIsToldAndItGoesOnWhenOneIsBack) {
   EXPECT_NE(client->state(), State::kConnected);
   proxy.Refuse(false);
   EXPECT_TRUE(client->WaitUntilConnected(std::chrono::seconds(60)));
-  const PublishOutcome outcome = waits.get();
+  const PublishResult outcome = waits.get();
   // In a long run its deadline has passed meanwhile, and it certainly was never sent.
   EXPECT_TRUE(LongRun() ? outcome.error.code == Error::kTimeout : outcome.ok());
 }

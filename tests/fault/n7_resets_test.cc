@@ -89,7 +89,7 @@ TEST(N7Resets, BothSidesResumeExactly) {
   EXPECT_THAT(traffic.Check(), testing::IsEmpty());
   EXPECT_EQ(not_resumed, 0);
   EXPECT_EQ(traffic.delivered().gaps(GapCause::kReconnect), 0u);
-  EXPECT_EQ(traffic.published().CountOf(PublishOutcome::Kind::kOk), traffic.published().invoked());
+  EXPECT_EQ(traffic.published().CountOf(PublishResult::Kind::kOk), traffic.published().invoked());
   outages.Print();
 }
 

@@ -94,7 +94,7 @@ bool ReplayTraffic::Finish() {
   }
   std::vector<Position> ends;
   for (uint32_t topic = 1; topic <= history_.topics().size(); ++topic) {
-    const PublishOutcome outcome = last_words_.PublishAndWait(topic);
+    const PublishResult outcome = last_words_.PublishAndWait(topic);
     if (!outcome.ok() || !outcome.position) {
       ADD_FAILURE() << "nothing can be stored any more: " << outcome.error.text;
       return false;
@@ -151,7 +151,7 @@ bool ReplayTraffic::Fetch(Client& client, uint32_t topic, const TopicAttached& a
   history_.Attached(kFinalFetch, topic, attached, oracle::kFinal);
   uint64_t next = attached.next.offset;
   const FetchResult result =
-      client.Fetch(history_.TopicName(topic), {.patience = seconds(60)}, [&](const Message& each) {
+      client.Fetch(history_.TopicName(topic), {.timeout = seconds(60)}, [&](const Message& each) {
         // A fetch shows what retention has removed by its offsets. The oracle checks the claim.
         const uint64_t offset = each.position()->offset;
         if (offset > next) {

@@ -33,7 +33,7 @@ void ReplayWriter::PublishOne(uint32_t topic, PublishCallback then) {
   options.timeout = options_.patience;
   history_.Invoked(id, topic, payload);
   client_->Publish(history_.TopicName(topic), payload, options,
-                   [this, id, topic, then = std::move(then)](const PublishOutcome& outcome) {
+                   [this, id, topic, then = std::move(then)](const PublishResult& outcome) {
                      history_.Settled(id, topic, outcome);
                      if (outcome.ok()) {
                        ++ok_;
@@ -67,9 +67,9 @@ bool ReplayWriter::Stop() {
          WaitFor([&] { return settled_ == next_; });
 }
 
-PublishOutcome ReplayWriter::PublishAndWait(uint32_t topic) {
-  std::promise<PublishOutcome> outcome;
-  PublishOne(topic, [&outcome](const PublishOutcome& settled) { outcome.set_value(settled); });
+PublishResult ReplayWriter::PublishAndWait(uint32_t topic) {
+  std::promise<PublishResult> outcome;
+  PublishOne(topic, [&outcome](const PublishResult& settled) { outcome.set_value(settled); });
   return outcome.get_future().get();
 }
 

@@ -48,7 +48,7 @@ class ReplayWriter {
   // False: not all have an outcome in a time beyond their patience.
   bool Stop();
   // One more, and what became of it. Not while it runs.
-  PublishOutcome PublishAndWait(uint32_t topic);
+  PublishResult PublishAndWait(uint32_t topic);
 
   uint64_t invoked() const { return next_; }
   uint64_t ok() const { return ok_; }

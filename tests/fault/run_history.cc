@@ -57,10 +57,10 @@ void RunHistory::Invoked(uint64_t pub_id, uint32_t topic, std::string_view paylo
   Add({.pub_id = pub_id, .hash = HashOf(payload), .topic = topic, .kind = Kind::kPubInvoke});
 }
 
-void RunHistory::Settled(uint64_t pub_id, uint32_t topic, const PublishOutcome& outcome) {
+void RunHistory::Settled(uint64_t pub_id, uint32_t topic, const PublishResult& outcome) {
   Event event{.pub_id = pub_id, .topic = topic};
   switch (outcome.kind) {
-    case PublishOutcome::Kind::kOk:
+    case PublishResult::Kind::kOk:
       event.kind = Kind::kPubOk;
       if (outcome.position) {
         event.epoch = outcome.position->epoch;
@@ -71,11 +71,11 @@ void RunHistory::Settled(uint64_t pub_id, uint32_t topic, const PublishOutcome& 
         ++acknowledged_;
       }
       break;
-    case PublishOutcome::Kind::kFailed:
+    case PublishResult::Kind::kFailed:
       event.kind = Kind::kPubFail;
       ++failed_;
       break;
-    case PublishOutcome::Kind::kUnknown:
+    case PublishResult::Kind::kUnknown:
       event.kind = Kind::kPubUnknown;
       ++unknown_;
       break;

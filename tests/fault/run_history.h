@@ -50,7 +50,7 @@ class RunHistory {
   static std::string PayloadOf(uint64_t pub_id, size_t bytes);
 
   void Invoked(uint64_t pub_id, uint32_t topic, std::string_view payload);
-  void Settled(uint64_t pub_id, uint32_t topic, const PublishOutcome& outcome);
+  void Settled(uint64_t pub_id, uint32_t topic, const PublishResult& outcome);
   // `flags` of event.h: kFinal, kLive.
   void Opened(uint32_t actor, uint32_t session, uint32_t topic, uint16_t flags);
   void Attached(uint32_t actor, uint32_t session, const TopicAttached& attached, uint16_t flags);

@@ -68,7 +68,7 @@ void TownTraffic::PublishOne(Speaker& speaker) {
   PublishOptions options;
   options.timeout = seconds(60);
   speaker.client->Publish(speaker.topic, std::to_string(number) + padding_, options,
-                          [&speaker, number](const PublishOutcome& outcome) {
+                          [&speaker, number](const PublishResult& outcome) {
                             speaker.published.Settle(number, outcome);
                           });
 }
@@ -87,7 +87,7 @@ void TownTraffic::Run() {
 
 bool TownTraffic::WaitForAccepted(uint64_t more) {
   for (const auto& speaker : speakers_) {
-    const auto accepted = [&] { return speaker->published.CountOf(PublishOutcome::Kind::kOk); };
+    const auto accepted = [&] { return speaker->published.CountOf(PublishResult::Kind::kOk); };
     const uint64_t goal = accepted() + more;
     if (WaitFor([&] { return accepted() >= goal; })) continue;
     ADD_FAILURE() << speaker->topic << ": " << accepted() << " accepted, and no more come";
@@ -166,7 +166,7 @@ void TownTraffic::Finish(const std::string& row, const std::string& faults, uint
   EXPECT_THAT(Check(), testing::IsEmpty());
   uint64_t accepted = 0;
   for (const auto& speaker : speakers_) {
-    accepted += speaker->published.CountOf(PublishOutcome::Kind::kOk);
+    accepted += speaker->published.CountOf(PublishResult::Kind::kOk);
   }
   uint64_t delivered = 0;
   std::string gaps;

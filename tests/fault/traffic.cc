@@ -42,7 +42,7 @@ void Traffic::PublishOne() {
   options.timeout = seconds(60);
   publisher_.Publish(
       delivered_.topic(), std::to_string(number), options,
-      [this, number](const PublishOutcome& outcome) { published_.Settle(number, outcome); });
+      [this, number](const PublishResult& outcome) { published_.Settle(number, outcome); });
 }
 
 void Traffic::Run() {

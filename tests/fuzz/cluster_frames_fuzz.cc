@@ -103,7 +103,7 @@ class Town final : public cluster::PeerDialer {
     peer::v1::ControlFrame frame;
     peer::v1::Hello& hello = *frame.mutable_hello();
     hello.set_min_version(1);
-    hello.set_max_version(1);
+    hello.set_max_version(2);
     hello.set_cluster_id("town");
     hello.mutable_self()->set_node_id(node_id);
     hello.mutable_self()->set_incarnation(2);

@@ -31,6 +31,7 @@ v1::ServerFrame FrameMaker::Welcome() {
   v1::Welcome* welcome = frame.mutable_welcome();
   const uint8_t how = source_.Byte();
   welcome->set_version(1);
+  welcome->set_idempotency_keys(true);
   welcome->set_node_id("node");
   welcome->set_resumed(how % 2 == 1);
   if (how % 16 != 2) welcome->set_resume_token("0123456789abcdef");

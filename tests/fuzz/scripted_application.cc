@@ -14,7 +14,7 @@ namespace belfry::test {
 namespace {
 
 using std::chrono::milliseconds;
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 
 // What callbacks may do, so that callbacks that call back come to an end.
 constexpr int kCallbackActionsMax = 32;
@@ -140,7 +140,7 @@ void ScriptedApplication::Subscribe() {
   options.overflow = static_cast<OverflowPolicy>(how % 4);
   options.queue_messages_max = 1 + how % 5;
   if (how >= 128) options.queue_bytes_max = 300;
-  options.parallel = how % 8 < 6 ? 1 : how % 3;
+  options.concurrency = how % 8 < 6 ? 1 : how % 3;
   options.start = StartFor(filter);
   seen->replay = options.start.has_value();
   seen->queued_max = std::max<size_t>(options.queue_messages_max, 2);
@@ -189,13 +189,13 @@ void ScriptedApplication::Publish(const PublishOptions& options, int completion,
   Publication& publication = *publications_.back();
   client::Completion done;
   if (completion == 1) {
-    std::promise<PublishOutcome> promise;
+    std::promise<PublishResult> promise;
     publication.future = promise.get_future();
     done = std::move(promise);
   } else if (completion == 2) {
     publication.callback = true;
     const int action = source_.Below(8) == 7 ? static_cast<int>(source_.Below(kActions)) : 0;
-    done = PublishCallback([this, number, action](const PublishOutcome& outcome) {
+    done = PublishCallback([this, number, action](const PublishResult& outcome) {
       ++publications_[number]->outcomes;
       CheckOutcome(number, outcome);
       Act(action);
@@ -229,7 +229,7 @@ void ScriptedApplication::Act(int action) {
 }
 
 // An outcome never claims more than is known, nor less.
-void ScriptedApplication::CheckOutcome(uint64_t number, const PublishOutcome& outcome) {
+void ScriptedApplication::CheckOutcome(uint64_t number, const PublishResult& outcome) {
   Check(outcome.ok() == outcome.error.ok(), "an outcome that does not fit its error");
   if (outcome.ok()) {
     ++ok_;

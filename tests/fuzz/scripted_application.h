@@ -52,7 +52,7 @@ class ScriptedApplication {
 
  private:
   struct Publication {
-    std::optional<std::future<PublishOutcome>> future;
+    std::optional<std::future<PublishResult>> future;
     bool callback = false;
     int outcomes = 0;
   };
@@ -86,7 +86,7 @@ class ScriptedApplication {
                const std::string& topic);
   // From inside a callback.
   void Act(int action);
-  void CheckOutcome(uint64_t number, const PublishOutcome& outcome);
+  void CheckOutcome(uint64_t number, const PublishResult& outcome);
   void CheckSettled(uint64_t number);
   void CheckClosed();
 

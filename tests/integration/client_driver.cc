@@ -173,8 +173,8 @@ void PrintGap(const std::string& of, const Gap& gap) {
   Print(report.Raw("topics", fmt::format("[{}]", fmt::join(topics, ","))));
 }
 
-void PrintOutcome(const std::string& of, const PublishOutcome& outcome) {
-  using Kind = PublishOutcome::Kind;
+void PrintOutcome(const std::string& of, const PublishResult& outcome) {
+  using Kind = PublishResult::Kind;
   if (outcome.kind != Kind::kOk) {
     JsonObject report = Report(outcome.kind == Kind::kFailed ? "failed" : "unknown", of);
     if (outcome.position) report.Text("current", PositionText(*outcome.position));
@@ -317,7 +317,7 @@ class Driver {
     for (const auto& header : call.Member("headers").Pairs()) options.headers.push_back(header);
     client_->Publish(
         call.Text("topic"), call.Text("payload"), options,
-        [of = call.Text("of")](const PublishOutcome& outcome) { PrintOutcome(of, outcome); });
+        [of = call.Text("of")](const PublishResult& outcome) { PrintOutcome(of, outcome); });
   }
 
   // Without a payload it is a removal.
@@ -328,11 +328,11 @@ class Driver {
     options.ttl = call.Time("ttl");
     client_->Put(
         call.Text("topic"), call.Text("key"), call.Text("payload"), options,
-        [of = call.Text("of")](const PublishOutcome& outcome) { PrintOutcome(of, outcome); });
+        [of = call.Text("of")](const PublishResult& outcome) { PrintOutcome(of, outcome); });
   }
 
   void Add(const Object& call) {
-    const auto done = [of = call.Text("of")](const AddOutcome& outcome) {
+    const auto done = [of = call.Text("of")](const AddResult& outcome) {
       if (outcome.ok()) {
         Print(Report("added", of).Text("sum", std::to_string(outcome.sum.value_or(0))));
       } else {
@@ -404,7 +404,8 @@ class Driver {
   void Work(const Object& call) {
     const std::string of = call.Text("of");
     WorkOptions options;
-    if (call.Has("tries")) options.settings.tries = static_cast<uint32_t>(call.Number("tries"));
+    if (call.Has("tries"))
+      options.settings.max_attempts = static_cast<uint32_t>(call.Number("tries"));
     if (call.Has("deadline")) options.settings.deadline = call.Time("deadline");
     options.on_confirmed = [of] { Print(Report("confirmed", of)); };
     options.on_refused = [of](const Error& error) { PrintRefusal(of, error); };
@@ -414,7 +415,7 @@ class Driver {
       report.Text("topic", message.topic()).Text("payload", message.payload());
       if (const auto position = message.position())
         report.Text("position", PositionText(*position));
-      Print(report.Number("tries", message.tries()));
+      Print(report.Number("tries", message.attempt()));
       static_cast<void>(answer(message));
     };
     workers_[of] = client_->Work(call.Text("group"), call.Text("filter"), handler, options);

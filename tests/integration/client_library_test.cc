@@ -84,7 +84,7 @@ TEST_F(ClientLibrary, AnEventCrossesFromOneProcessSlotToAnother) {
   PublishOptions options;
   options.want_counts = true;
   options.headers = {{"kind", "chat"}};
-  const PublishOutcome outcome = a->Publish("rooms.kitchen", "tea is ready", options).get();
+  const PublishResult outcome = a->Publish("rooms.kitchen", "tea is ready", options).get();
   EXPECT_TRUE(outcome.ok()) << outcome.error.text;
   EXPECT_EQ(outcome.subscribers, 1u);
   EXPECT_EQ(inbox.Await(1), std::vector<std::string>{"tea is ready"});
@@ -99,7 +99,7 @@ TEST_F(ClientLibrary, ManyMessagesArriveInOrderAndAllAreAnswered) {
   std::atomic<int> ok = 0;
   for (int i = 0; i < kMessages; ++i) {
     a->Publish("t." + std::to_string(i % 5), std::to_string(i), {},
-               [&](const PublishOutcome& outcome) { ok += outcome.ok() ? 1 : 0; });
+               [&](const PublishResult& outcome) { ok += outcome.ok() ? 1 : 0; });
   }
   ASSERT_TRUE(a->Flush(seconds(60)));
   EXPECT_TRUE(WaitFor([&] { return ok == kMessages; }));
@@ -166,9 +166,9 @@ TEST_F(ClientLibrary, AfterABrokersDeathItSubscribesAnewAndTellsOfTheGap) {
   // Asked while it is away: waits, and is sent to the new session.
   PublishOptions patient;
   patient.timeout = seconds(60);
-  std::future<PublishOutcome> after = a->Publish("t", "after", patient);
+  std::future<PublishResult> after = a->Publish("t", "after", patient);
   broker_.Start();
-  const PublishOutcome outcome = after.get();
+  const PublishResult outcome = after.get();
   EXPECT_TRUE(outcome.ok()) << outcome.error.text;
   ASSERT_TRUE(inbox.AwaitEvent("gap cause=1 count=?"));
   // The publish may have gone out before the subscription was back: then it is inside the gap.
@@ -194,9 +194,9 @@ TEST_F(ClientLibrary, ADrainedBrokerLosesNoOutcome) {
     }
     PublishOptions options;
     options.timeout = std::chrono::minutes(5);
-    a->Publish("t", std::to_string(i), options, [&](const PublishOutcome& outcome) {
+    a->Publish("t", std::to_string(i), options, [&](const PublishResult& outcome) {
       if (outcome.ok()) ++ok;
-      if (outcome.kind == PublishOutcome::Kind::kFailed) ++failed;
+      if (outcome.kind == PublishResult::Kind::kFailed) ++failed;
       ++settled;
     });
   }

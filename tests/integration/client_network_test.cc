@@ -80,8 +80,8 @@ TEST(ClientNetwork, AForkedChildFindsItClosedAndTheParentGoesOn) {
   ASSERT_TRUE(subscription.WaitUntilConfirmed(seconds(30)));
   const pid_t child = fork();
   if (child == 0) {
-    const PublishOutcome outcome = client->Publish("t", "child").get();
-    const bool closed = outcome.kind == PublishOutcome::Kind::kFailed &&
+    const PublishResult outcome = client->Publish("t", "child").get();
+    const bool closed = outcome.kind == PublishResult::Kind::kFailed &&
                         outcome.error.code == Error::kClientClosed &&
                         client->state() == State::kClosed &&
                         !client->WaitUntilConnected(seconds(30));

@@ -64,8 +64,8 @@ class ClientUsers : public testing::Test {
 TEST_F(ClientUsers, MayDoWhatItsRulesPermit) {
   const auto client = ClientWith(PasswordLogin("chat", "example"));
   EXPECT_TRUE(client->Publish("rooms.1", "x").get().ok());
-  const PublishOutcome refused = client->Publish("orders.eu", "x").get();
-  EXPECT_EQ(refused.kind, PublishOutcome::Kind::kFailed);
+  const PublishResult refused = client->Publish("orders.eu", "x").get();
+  EXPECT_EQ(refused.kind, PublishResult::Kind::kFailed);
   EXPECT_EQ(refused.error.code, Error::kPermissionDenied) << refused.error.text;
   Subscription orders = client->Subscribe(Wildcard("orders.>"), nullptr);
   EXPECT_FALSE(orders.WaitUntilConfirmed(kPatience));

@@ -13,17 +13,9 @@
 #include <stdexcept>
 
 #include "belfry/belfry.h"
-#include "client-lib/src/released_options.h"
 #include "tests/support/belfryd_process.h"
 
 namespace belfry::test {
-
-// Client::Work as a program of 0.3 or 0.4 calls it.
-Worker
-ReleasedWork(Client* client, std::string_view group, std::string_view filter, MessageHandler handler, released::FirstWorkOptions options) asm(
-    "_ZN6belfry6Client4WorkESt17basic_string_viewIcSt11char_traitsIcEES4_St8functionIFvRKNS_7Me"
-    "ssageEEENS_11WorkOptionsE");
-
 namespace {
 
 using std::chrono::milliseconds;
@@ -38,7 +30,7 @@ class Handled {
  public:
   void Add(const Message& message) {
     const std::lock_guard lock(mutex_);
-    all_.push_back(std::string(message.payload()) + "/" + std::to_string(message.tries()));
+    all_.push_back(std::string(message.payload()) + "/" + std::to_string(message.attempt()));
   }
   MessageHandler handler() {
     return [this](const Message& message) { Add(message); };
@@ -146,7 +138,7 @@ TEST_F(Groups, EachMessageGoesToOneWorker) {
   constexpr size_t kMessages = 5000;
   std::atomic<size_t> of_other{0};
   const auto other = NewClient();
-  const Worker one = Join(*client_, handled_.handler(), {.parallel = 4});
+  const Worker one = Join(*client_, handled_.handler(), {.concurrency = 4});
   const Worker two = Join(*other, [&](const Message& message) {
     ++of_other;
     handled_.Add(message);
@@ -165,8 +157,9 @@ TEST_F(Groups, AFailingMessageComesAgainAndEndsAsADeadLetter) {
     handled_.Add(message);
     if (message.payload() == "bad") throw std::runtime_error("no such card");
   };
-  const Worker worker = Join(
-      *client_, fail, {.settings = {.tries = 3, .backoff = milliseconds(1), .order_by_key = true}});
+  const Worker worker =
+      Join(*client_, fail,
+           {.settings = {.backoff = milliseconds(1), .order_by_key = true, .max_attempts = 3}});
   Publish("bad", "orders.eu", "ann");
   Publish("good", "orders.eu", "ann");
   EXPECT_THAT(handled_.Await(4), ElementsAre("bad/1", "bad/2", "bad/3", "good/1"));
@@ -184,7 +177,6 @@ TEST_F(Groups, AFailingMessageComesAgainAndEndsAsADeadLetter) {
 TEST_F(Groups, TheManualsWordsNameTheSameOptions) {
   const auto fail = [&](const Message& message) {
     handled_.Add(message);
-    EXPECT_EQ(message.attempt(), message.tries());
     if (message.payload() == "bad") throw std::runtime_error("no such card");
   };
   const Worker worker =
@@ -195,36 +187,11 @@ TEST_F(Groups, TheManualsWordsNameTheSameOptions) {
   Publish("good", "orders.eu", "ann");
   EXPECT_THAT(handled_.Await(3), ElementsAre("bad/1", "bad/2", "good/1"));
   for (const WorkOptions& wrong :
-       {WorkOptions{.settings = {.tries = 1, .max_attempts = 2}},
-        WorkOptions{.parallel = 2, .concurrency = 3}, WorkOptions{.concurrency = 0}}) {
+       {WorkOptions{.concurrency = 1025}, WorkOptions{.concurrency = 0}}) {
     const Worker refused = client_->Work("g", "orders.>", fail, wrong);
     EXPECT_FALSE(refused.WaitUntilConfirmed(kGroupPatience));
     EXPECT_EQ(refused.error().code, Error::kInvalidOption);
   }
-}
-
-TEST_F(Groups, AProgramThatWasBuiltWithSmallerOptionsKeepsWorking) {
-  EXPECT_EQ(sizeof(released::FirstWorkOptions), 320U);
-  const auto fail = [&](const Message& message) {
-    handled_.Add(message);
-    if (message.payload() == "bad") throw std::runtime_error("no such card");
-  };
-  const Worker worker = ReleasedWork(client_.get(), "g", "orders.>", fail,
-                                     {.deadline = {},
-                                      .tries = 2,
-                                      .backoff = milliseconds(1),
-                                      .dead_letter = {},
-                                      .order_by_key = true,
-                                      .expire_after = {},
-                                      .start = belfry::Start::Earliest(),
-                                      .parallel = 1,
-                                      .prefetch = {},
-                                      .on_gap = {},
-                                      .on_confirmed = {},
-                                      .on_refused = {}});
-  Publish("bad", "orders.eu", "ann");
-  Publish("good", "orders.eu", "ann");
-  EXPECT_THAT(handled_.Await(3), ElementsAre("bad/1", "bad/2", "good/1"));
 }
 
 TEST_F(Groups, AnotherWorkerGetsTheMessageOfOneThatIsStuckOrGone) {
@@ -352,7 +319,7 @@ TEST_F(Groups, DrainInACallbackAcknowledgesTheFinishedMessages) {
   ASSERT_TRUE(WaitFor([&] { return begun == 3; }));
   std::promise<bool> drained;
   client->Publish("other", "", {},
-                  [&](const PublishOutcome&) { drained.set_value(client->Drain(kGroupPatience)); });
+                  [&](const PublishResult&) { drained.set_value(client->Drain(kGroupPatience)); });
   EXPECT_TRUE(drained.get_future().get());
   Publish("last");
   const Worker next = Join(*client_, handled_.handler());
@@ -386,7 +353,7 @@ TEST_F(Groups, WrongWorkersAreRefused) {
   EXPECT_EQ(RefusalOf("a b", "orders.>", {}), Error::kBadGroup);
   EXPECT_EQ(RefusalOf("h", "a.>.b", {}), Error::kBadFilter);
   EXPECT_EQ(RefusalOf("h", "orders.>", {.start = Start::Last(1)}), Error::kBadStart);
-  EXPECT_EQ(RefusalOf("h", "orders.>", {.parallel = 0}), Error::kInvalidOption);
+  EXPECT_EQ(RefusalOf("h", "orders.>", {.concurrency = 0}), Error::kInvalidOption);
   EXPECT_EQ(RefusalOf("h", "orders.>", {.settings = {.deadline = milliseconds(-1)}}),
             Error::kBadGroup);
   const Worker live =

@@ -31,7 +31,7 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 using Kinds = std::set<Kind>;
 using Play = ScriptedGrpcBroker::Play;
 using Clock = std::chrono::steady_clock;
@@ -67,7 +67,7 @@ class Talker {
     return heard_;
   }
 
-  std::future<PublishOutcome> Publish(const std::string& payload,
+  std::future<PublishResult> Publish(const std::string& payload,
                                       milliseconds timeout = milliseconds(800)) {
     PublishOptions options;
     options.timeout = timeout;
@@ -75,7 +75,7 @@ class Talker {
   }
   // What three publishes come to; a hang is a failure.
   Kinds PublishThree(milliseconds timeout = milliseconds(800)) {
-    std::vector<std::future<PublishOutcome>> sent;
+    std::vector<std::future<PublishResult>> sent;
     for (const char* payload : {"1", "2", "3"}) sent.push_back(Publish(payload, timeout));
     Kinds kinds;
     for (auto& future : sent) {
@@ -83,7 +83,7 @@ class Talker {
         ADD_FAILURE() << "a publish without an outcome";
         continue;
       }
-      const PublishOutcome outcome = future.get();
+      const PublishResult outcome = future.get();
       EXPECT_EQ(outcome.ok(), outcome.error.ok());
       kinds.insert(outcome.kind);
     }
@@ -330,7 +330,7 @@ TEST(MisbehavingBrokers, ALateWelcomeIsStillAWelcome) {
   const auto client = Client::Create(std::move(options));
   PublishOptions publish;
   publish.timeout = milliseconds(100);
-  const PublishOutcome outcome = client->Publish("t", "too early", publish).get();
+  const PublishResult outcome = client->Publish("t", "too early", publish).get();
   EXPECT_EQ(outcome.kind, Kind::kFailed);
   EXPECT_EQ(outcome.error.code, Error::kTimeout);
   ASSERT_TRUE(WaitFor([&] {
@@ -401,7 +401,7 @@ TEST(MisbehavingNetwork, ResetsInTheMiddleOfFramesLoseNoOutcome) {
   TcpProxy proxy(broker.port());
   Talker talker(proxy.address());
   talker.ExpectRecovery();
-  std::vector<std::future<PublishOutcome>> sent;
+  std::vector<std::future<PublishResult>> sent;
   for (size_t i = 1; i <= 20; ++i) {
     proxy.Reset(i * 37);
     const uint64_t before = broker.streams();
@@ -412,7 +412,7 @@ TEST(MisbehavingNetwork, ResetsInTheMiddleOfFramesLoseNoOutcome) {
     }));
   }
   for (auto& future : sent) {
-    const PublishOutcome outcome = future.get();
+    const PublishResult outcome = future.get();
     EXPECT_EQ(outcome.ok(), outcome.error.ok());
   }
   talker.ExpectRecovery();

@@ -249,7 +249,7 @@ TEST_F(Presence, ALeaseGoesToTheNextAndItsLoserLearnsOfIt) {
   const Hold first = one->Acquire(
       "rooms.docs", "42", {}, [&](const Error& why) { lost.set_value(why); }, kBrief);
   ASSERT_TRUE(first.WaitUntilHeld(kPresencePatience));
-  const uint64_t first_number = *first.lease_number();
+  const uint64_t first_number = *first.fencing_token();
   std::promise<uint64_t> held;
   Hold second = two->Acquire(
       "rooms.docs", "42", [&](uint64_t n) { held.set_value(n); }, {}, kLong);
@@ -259,15 +259,15 @@ TEST_F(Presence, ALeaseGoesToTheNextAndItsLoserLearnsOfIt) {
   EXPECT_EQ(lost.get_future().get().code, Error::kLeaseLost);
   const uint64_t second_number = held.get_future().get();
   EXPECT_GT(second_number, first_number);
-  EXPECT_FALSE(first.lease_number() || in_line.lease_number());
+  EXPECT_FALSE(first.fencing_token() || in_line.fencing_token());
   second.Release();
   ASSERT_TRUE(in_line.WaitUntilHeld(kPresencePatience));
-  const uint64_t third_number = *in_line.lease_number();
+  const uint64_t third_number = *in_line.fencing_token();
   EXPECT_GT(third_number, second_number);
   proxy.Refuse(false);
   in_line.Release();
   ASSERT_TRUE(first.WaitUntilHeld(kPresencePatience));
-  EXPECT_GT(first.lease_number(), third_number);
+  EXPECT_GT(first.fencing_token(), third_number);
 }
 
 TEST_F(Presence, WhatCannotBeHeldIsRefused) {
@@ -425,7 +425,7 @@ TEST_F(Presence, DrainOnTheOnlyThreadOfTheExecutorReleasesALease) {
   ASSERT_TRUE(lease.WaitUntilHeld(kPresencePatience));
   std::promise<bool> drained;
   options.executor->Post([&] {
-    client->Publish("log", "bye", {}, [](const PublishOutcome&) {});
+    client->Publish("log", "bye", {}, [](const PublishResult&) {});
     drained.set_value(client->Flush(kPresencePatience) && client->Drain(kPresencePatience));
   });
   EXPECT_TRUE(drained.get_future().get());

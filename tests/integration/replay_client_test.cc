@@ -98,7 +98,7 @@ class ReplayClient : public testing::Test {
     };
     const auto told = std::make_shared<Told>();
     for (int i = begin; i < end; ++i) {
-      client.Publish("orders.eu", std::to_string(i), stored, [told](const PublishOutcome& outcome) {
+      client.Publish("orders.eu", std::to_string(i), stored, [told](const PublishResult& outcome) {
         told->ok += outcome.ok() ? 1 : 0;
         ++told->all;
       });
@@ -173,7 +173,7 @@ TEST_F(ReplayClient, BrokersThatAreKilledLoseNothingAndRepeatNothing) {
   std::thread publishing([&] {
     for (int i = 0; i < kMessages; ++i) {
       publisher->Publish("orders.eu", std::to_string(i), stored,
-                         [&](const PublishOutcome& outcome) { ++(outcome.ok() ? ok : others); });
+                         [&](const PublishResult& outcome) { ++(outcome.ok() ? ok : others); });
       // So that a kill finds some answered, some stored and not answered, and some not sent.
       if (i % 10 == 0) publisher->Flush(std::chrono::milliseconds(1));
     }
@@ -265,6 +265,55 @@ TEST_F(ReplayClient, ASubscriptionToSomeKeysGetsNoOthers) {
       options);
   EXPECT_TRUE(saw("b later a later c "));
   EXPECT_FALSE(client->Subscribe(Literal("orders.eu"), nullptr, options).SetKeys({"a"}).ok());
+}
+
+TEST_F(ReplayClient, KeysAndTheCaughtUpSignalAreOptions) {
+  auto client = NewClient();
+  const auto publish = [&](const char* key) {
+    EXPECT_TRUE(
+        client->PublishAndWait("orders.eu", key, {.ack = AckLevel::kStored, .key = key}).ok());
+  };
+  for (const char* key : {"a", "b"}) publish(key);
+  Ledger stored;
+  std::promise<size_t> caught_up;
+  const Subscription from_start = client->Subscribe(
+      Literal("orders.eu"), [&](const Message& message) { stored.Add(message); },
+      {.start = Start::Earliest(),
+       .keys = std::vector<std::string>{"b"},
+       .on_caught_up = [&] { caught_up.set_value(stored.size()); }});
+  EXPECT_EQ(caught_up.get_future().get(), 1u);
+
+  Ledger live;
+  const SubscribeOptions of_a = {.keys = std::vector<std::string>{"a"}};
+  Subscription from_now = client->Subscribe(
+      Literal("orders.eu"), [&](const Message& message) { live.Add(message); }, of_a);
+  ASSERT_TRUE(from_now.WaitUntilConfirmed(seconds(60)));
+  for (const char* key : {"b", "a"}) publish(key);
+  ASSERT_TRUE(WaitFor([&] { return live.size() != 0; }));
+  EXPECT_EQ(live.payloads(), (std::map<std::string, int>{{"a", 1}}));
+  EXPECT_EQ(client->Subscribe(Wildcard("orders.>"), nullptr, of_a).error().code, Error::kBadStart);
+}
+
+TEST_F(ReplayClient, EachKindOfFetchCallsTheOptionOnGap) {
+  auto client = NewClient();
+  ASSERT_TRUE(
+      client->EnsureTopics("short", {.replay = TopicOptions::Replay::kMemory, .retain_messages = 1})
+          .ok());
+  for (int i = 0; i < 3; ++i) {
+    ASSERT_TRUE(client->PublishAndWait("short", "x", {.ack = AckLevel::kStored}).ok());
+  }
+  ASSERT_TRUE(WaitFor([&] { return client->FetchAsync("short").get().messages.size() == 1; }));
+  std::atomic<uint64_t> lost = 0;
+  const FetchOptions options = {.start = Start::AtOffset(0),
+                                .on_gap = [&](const Gap& gap) { lost += gap.count.value_or(0); }};
+  EXPECT_TRUE(client->Fetch("short", options, [](const Message&) { return true; }).ok());
+  EXPECT_EQ(lost, 2u);
+  EXPECT_EQ(client->FetchAsync("short", options).get().gaps.size(), 1u);
+  EXPECT_EQ(lost, 4u);
+  std::promise<uint64_t> lost_before_callback;
+  client->FetchAsync("short", options,
+                     [&](const History&) { lost_before_callback.set_value(lost); });
+  EXPECT_EQ(lost_before_callback.get_future().get(), 6u);
 }
 
 TEST_F(ReplayClient, FetchReadsAndStops) {

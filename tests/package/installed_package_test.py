@@ -92,11 +92,11 @@ class InstalledPackage(InstalledCase):
         self.ok("cmake", "--build", self.folder / "cmake")
         self.assert_works(self.folder / "cmake/outside", self.version)
 
-    def test_it_fits_programs_that_ask_for_this_version_or_an_earlier_one(self):
-        for fits in ("0.1", "0.1.0", f"{self.major}.{self.minor}", self.version):
+    def test_it_fits_programs_that_ask_for_this_minor_version(self):
+        for fits in (f"{self.major}.{self.minor}", self.version):
             done = self.configure("fits", fits)
             self.assertEqual(done.returncode, 0, f"{fits}: {done.stderr}")
-        not_these = [f"{self.major}.{self.minor + 1}", f"{self.major + 1}.{self.minor}",
+        not_these = ["0.1", f"{self.major}.{self.minor + 1}", f"{self.major + 1}.{self.minor}",
                      f"{self.major}.{self.minor}.{self.patch + 1}"]
         for not_there in not_these:
             done = self.configure("fits", not_there)
@@ -134,7 +134,7 @@ class InstalledPackage(InstalledCase):
                 self.assertNotRegex(path.read_text(), rf"(?<![\w}}]){re.escape(str(elsewhere))}", path)
         dynamic = self.ok("readelf", "-d", self.library_folder / "libbelfry_client.so")
         self.assertNotRegex(dynamic, r"R(UN)?PATH")
-        self.assertIn("Library soname: [libbelfry_client.so.0.1]", dynamic)
+        self.assertIn(f"Library soname: [libbelfry_client.so.{self.major}.{self.minor}]", dynamic)
 
     def test_what_is_installed_is_the_library_and_nothing_beside(self):
         headers = {path.name for path in (ROOT / "client-lib/include/belfry").glob("*.h")} | {"version.h"}
@@ -142,8 +142,8 @@ class InstalledPackage(InstalledCase):
         others = {path.name for path in self.prefix.rglob("*") if path.is_file() and path.suffix != ".h"}
         self.assertEqual(others - {"belfry-config.cmake", "belfry-config-version.cmake", "belfry.pc",
                                    "belfry-grpc.cmake", "broker.proto", "admin.proto", "groups.proto",
-                                   "libbelfry_client.so", "libbelfry_client.so.0.1",
-                                   f"libbelfry_client.so.{self.version}", "belfry-targets.cmake"},
+                                   "libbelfry_client.so", f"libbelfry_client.so.{self.major}.{self.minor}",
+                                   "belfry-targets.cmake"},
                          {name for name in others if re.fullmatch(r"belfry-targets-\w+\.cmake", name)})
 
 
@@ -213,19 +213,6 @@ class UnusualHosts(ProgramCase):
                                                     f"find_package(belfry REQUIRED)\nset(Protobuf_VERSION {version})\n")
             done = run("cmake", "-S", project, "-B", project / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}")
             self.assertEqual((done.returncode, "protobuf" in done.stderr), (0, warns), done.stderr)
-
-    def test_a_program_with_fewer_options_works_and_one_with_more_is_refused(self):
-        address = self.broker()
-        headers = self.stage.folder / "include"
-        shutil.copytree(self.prefix / "include", headers)
-        for header in headers.glob("belfry/*.h"):
-            header.write_text(re.sub(r"(  OptionsLayout<\w+> layout\{\};\n).*?^\};", r"\1};", header.read_text(),
-                                     flags=re.DOTALL | re.MULTILINE))
-        self.assertEqual(self.ok(self.link(self.build("older_options", f"-I{headers}")), address), "1 key value\n")
-        layout = headers / "belfry/options_layout.h"
-        layout.write_text(re.sub(r"kOptionsRevision = \d+", "kOptionsRevision = 999", layout.read_text()))
-        newer = self.link(self.build("older_options", f"-I{headers}"))
-        self.assertIn("upgrade the library", run(newer, address).stderr)
 
 
 class BesideAsio(ProgramCase):

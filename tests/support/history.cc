@@ -10,7 +10,7 @@
 namespace belfry::test {
 namespace {
 
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 using Outcomes = std::vector<std::optional<Kind>>;
 
 // What the gaps between two messages say of one topic.
@@ -65,7 +65,7 @@ uint64_t PublishHistory::Invoke() {
   return outcomes_.size();
 }
 
-void PublishHistory::Settle(uint64_t number, const PublishOutcome& outcome) {
+void PublishHistory::Settle(uint64_t number, const PublishResult& outcome) {
   std::lock_guard lock(mutex_);
   if (outcomes_[number - 1]) ++settled_twice_;
   outcomes_[number - 1] = outcome.kind;

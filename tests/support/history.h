@@ -26,17 +26,17 @@ class PublishHistory {
  public:
   // The next message's number, which is its payload. It is invoked now.
   uint64_t Invoke();
-  void Settle(uint64_t number, const PublishOutcome& outcome);
+  void Settle(uint64_t number, const PublishResult& outcome);
 
   // Unset while there is no outcome.
-  std::vector<std::optional<PublishOutcome::Kind>> outcomes() const;
+  std::vector<std::optional<PublishResult::Kind>> outcomes() const;
   uint64_t settled() const;
   uint64_t invoked() const;
-  uint64_t CountOf(PublishOutcome::Kind kind) const;
+  uint64_t CountOf(PublishResult::Kind kind) const;
 
  private:
   mutable std::mutex mutex_;
-  std::vector<std::optional<PublishOutcome::Kind>> outcomes_;
+  std::vector<std::optional<PublishResult::Kind>> outcomes_;
   uint64_t settled_ = 0;
   uint64_t settled_twice_ = 0;
 

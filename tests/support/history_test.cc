@@ -15,7 +15,7 @@
 namespace belfry::test {
 namespace {
 
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
@@ -23,7 +23,7 @@ using testing::IsEmpty;
 class HistoryTest : public testing::Test {
  protected:
   void Publish(Kind kind) {
-    PublishOutcome outcome;
+    PublishResult outcome;
     outcome.kind = kind;
     published_.Settle(published_.Invoke(), outcome);
   }
@@ -110,7 +110,7 @@ TEST_F(HistoryTest, WhatFailedMustNotComeNorWhatNobodySaid) {
 }
 
 TEST_F(HistoryTest, OutcomesThatAreMissingOrTooManyAreFound) {
-  PublishOutcome ok;
+  PublishResult ok;
   ok.kind = Kind::kOk;
   published_.Invoke();
   published_.Settle(published_.Invoke(), ok);

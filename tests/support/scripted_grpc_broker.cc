@@ -108,6 +108,7 @@ void ScriptedGrpcBroker::SetPlay(Play play) {
 v1::ServerFrame ScriptedGrpcBroker::WelcomeFrame() {
   v1::ServerFrame frame;
   frame.mutable_welcome()->set_version(1);
+  frame.mutable_welcome()->set_idempotency_keys(true);
   frame.mutable_welcome()->set_node_id("scripted");
   frame.mutable_welcome()->set_resume_token("0123456789abcdef");
   frame.mutable_welcome()->set_heartbeat_ms(5000);

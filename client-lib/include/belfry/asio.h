@@ -116,14 +116,14 @@ class BELFRY_ASIO_KIND AsioClient {
   auto AsyncGet(std::string_view topic, std::string_view key, Token&& token) const {
     return AsyncGet(topic, key, std::chrono::seconds(10), std::forward<Token>(token));
   }
-  // Reads the value of a key with the timeout `patience` instead of 10 s.
+  // Reads the value of a key with `timeout` instead of 10 s.
   template <class Token>
-  auto AsyncGet(std::string_view topic, std::string_view key, std::chrono::milliseconds patience,
+  auto AsyncGet(std::string_view topic, std::string_view key, std::chrono::milliseconds timeout,
                 Token&& token) const {
     return Initiate<GetResult, detail::Cancellation::kWithoutEffects, Token>(
         token,
         [calls = calls_, own_topic = std::string(topic), own_key = std::string(key),
-         patience](const auto& done) { return calls.Get(own_topic, own_key, patience, done); });
+         timeout](const auto& done) { return calls.Get(own_topic, own_key, timeout, done); });
   }
 
   // Counts the keys or members of a topic, and completes with a CountResult.
@@ -131,12 +131,12 @@ class BELFRY_ASIO_KIND AsioClient {
   auto AsyncCount(std::string_view topic, Token&& token) const {
     return AsyncCount(topic, std::chrono::seconds(10), std::forward<Token>(token));
   }
-  // Counts keys or members with the timeout `patience` instead of 10 s.
+  // Counts keys or members with `timeout` instead of 10 s.
   template <class Token>
-  auto AsyncCount(std::string_view topic, std::chrono::milliseconds patience, Token&& token) const {
+  auto AsyncCount(std::string_view topic, std::chrono::milliseconds timeout, Token&& token) const {
     return Initiate<CountResult, detail::Cancellation::kWithoutEffects, Token>(
-        token, [calls = calls_, own_topic = std::string(topic), patience](const auto& done) {
-          return calls.Count(own_topic, patience, done);
+        token, [calls = calls_, own_topic = std::string(topic), timeout](const auto& done) {
+          return calls.Count(own_topic, timeout, done);
         });
   }
 

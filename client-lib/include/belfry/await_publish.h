@@ -26,7 +26,7 @@
 namespace belfry {
 
 // A publish that a coroutine can await.
-class [[nodiscard]] BELFRY_OPTIONS AwaitPublish {
+class [[nodiscard]] AwaitPublish {
  public:
   // Publishes with the default options.
   AwaitPublish(Client& client, std::string_view topic, std::string_view payload)

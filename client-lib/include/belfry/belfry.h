@@ -6,8 +6,7 @@
 // Threads: each header says it for what is in it.
 #pragma once
 
-// GCC 10's name for C++20.
-#if __cplusplus < 201709L
+#if __cplusplus < 202002L
 #error "belfry needs C++20; compile with -std=c++20 or newer"
 #endif
 

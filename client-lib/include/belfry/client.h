@@ -19,6 +19,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "belfry/client_options.h"
@@ -94,11 +95,13 @@ struct ClientStats {
 class BELFRY_API Client {
  public:
   // Never waits for the network. Null if the options are wrong, and *error then names the field; or
-  // if the library cannot work in this process, and *error says why.
-  static std::unique_ptr<Client> Create(ClientOptions options, Error* error = nullptr);
-  // The same for a broker that has users. An empty Login: as without. While the broker refuses it,
-  // it is tried again every few seconds (reconnect_backoff_max).
+  // if the library cannot work in this process, and *error says why. While the broker refuses the
+  // login, it is tried again every few seconds (reconnect_backoff_max).
   static std::unique_ptr<Client> Create(ClientOptions options, Login login, Error* error = nullptr);
+  // The same without a login.
+  static std::unique_ptr<Client> Create(ClientOptions options, Error* error = nullptr) {
+    return Create(std::move(options), Login(), error);
+  }
   // Closes the client, after at most 2 s in which it sends the publishes that it has accepted, unless
   // an attempt to connect has failed. Then it waits for callbacks that are running, and for those that are due while
   // their executor makes progress (executor.h). Inside a callback of this client, or of another on
@@ -113,28 +116,31 @@ class BELFRY_API Client {
   // later.
   [[nodiscard]] Subscription Subscribe(TopicFilter filter, MessageHandler handler,
                                        SubscribeOptions options = {});
-  // Only messages with one of these keys ("": without a key), of a topic with replay. Without a
-  // start it begins now.
-  [[nodiscard]] Subscription SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
-                                             MessageHandler handler, SubscribeOptions options = {});
-  // Subscribe with a start. `on_caught_up` is called once, when the handler has had all messages
-  // that were stored when the subscription began.
+  // Short for SubscribeOptions::on_caught_up.
   [[nodiscard]] Subscription Subscribe(TopicFilter filter, MessageHandler handler,
                                        SubscribeOptions options,
-                                       std::function<void()> on_caught_up);
-  // The same for SubscribeToKeys.
+                                       std::function<void()> on_caught_up) {
+    if (!options.start) options.start = Start::Now();
+    if (on_caught_up) options.on_caught_up = std::move(on_caught_up);
+    return Subscribe(std::move(filter), std::move(handler), std::move(options));
+  }
+  // Short for a Literal filter and SubscribeOptions::keys.
   [[nodiscard]] Subscription SubscribeToKeys(std::string_view topic, std::vector<std::string> keys,
-                                             MessageHandler handler, SubscribeOptions options,
-                                             std::function<void()> on_caught_up);
+                                             MessageHandler handler, SubscribeOptions options = {},
+                                             std::function<void()> on_caught_up = nullptr) {
+    options.keys = std::move(keys);
+    return Subscribe(Literal(std::string(topic)), std::move(handler), std::move(options),
+                     std::move(on_caught_up));
+  }
 
   // Gives a topic, or the topics of a wildcard filter, these settings unless they have them. Needs
   // the permission administer. Every server may call it at each start: it never deletes data, and
   // fails with kConditionFailed if the change would. Blocks.
   Error EnsureTopics(std::string_view filter, const TopicOptions& options,
-                     std::chrono::milliseconds patience = std::chrono::seconds(30));
+                     std::chrono::milliseconds timeout = std::chrono::seconds(30));
   // The same for a filter of any kind, such as Glob("chat:*").
   Error EnsureTopicsMatching(const TopicFilter& filter, const TopicOptions& options,
-                             std::chrono::milliseconds patience = std::chrono::seconds(30));
+                             std::chrono::milliseconds timeout = std::chrono::seconds(30));
 
   // Publishes; messages of one thread are sent in the order of the calls. While not connected they
   // wait, until their deadline, within publish_in_flight_bytes_max.
@@ -174,31 +180,29 @@ class BELFRY_API Client {
   // The value of a key. None: it has no value, or *error says what is wrong. Waits for the network,
   // as Fetch; for more than a few values use a Mirror.
   std::optional<Message> Get(std::string_view topic, std::string_view key, Error* error = nullptr,
-                             std::chrono::milliseconds patience = std::chrono::seconds(10));
+                             std::chrono::milliseconds timeout = std::chrono::seconds(10));
 
   // Get without blocking. The future does not depend on the executor.
   std::future<GetResult> GetAsync(std::string_view topic, std::string_view key,
-                                  std::chrono::milliseconds patience = std::chrono::seconds(10));
+                                  std::chrono::milliseconds timeout = std::chrono::seconds(10));
   // Get without blocking. The callback runs on the executor.
   CancelFunction GetAsync(std::string_view topic, std::string_view key, GetCallback done,
-                          std::chrono::milliseconds patience = std::chrono::seconds(10));
+                          std::chrono::milliseconds timeout = std::chrono::seconds(10));
 
   // Follows all values of one topic, or of those that match: see mirror.h.
-  [[nodiscard]] belfry::Mirror Mirror(TopicFilter filter, ChangeHandler on_change = nullptr);
-  // The same, with callbacks for its beginning and its end.
-  [[nodiscard]] belfry::Mirror Mirror(TopicFilter filter, ChangeHandler on_change,
-                                      const MirrorOptions& options);
+  [[nodiscard]] belfry::Mirror Mirror(TopicFilter filter, ChangeHandler on_change = nullptr,
+                                      const MirrorOptions& options = {});
 
   // How many keys of the topic have a value, or how many members it has; the broker reads none of
   // them. None: *error says what is wrong. Waits for the network, as Fetch.
   std::optional<uint64_t> Count(std::string_view topic, Error* error = nullptr,
-                                std::chrono::milliseconds patience = std::chrono::seconds(10));
+                                std::chrono::milliseconds timeout = std::chrono::seconds(10));
   // Count without blocking. The future does not depend on the executor.
   std::future<CountResult> CountAsync(
-      std::string_view topic, std::chrono::milliseconds patience = std::chrono::seconds(10));
+      std::string_view topic, std::chrono::milliseconds timeout = std::chrono::seconds(10));
   // Count without blocking. The callback runs on the executor.
   CancelFunction CountAsync(std::string_view topic, CountCallback done,
-                            std::chrono::milliseconds patience = std::chrono::seconds(10));
+                            std::chrono::milliseconds timeout = std::chrono::seconds(10));
 
   // Members and leases: see hold.h. Empty data is stored as {}.
   [[nodiscard]] Hold Join(std::string_view topic, std::string_view member,
@@ -208,10 +212,8 @@ class BELFRY_API Client {
                              LeaseHeldCallback on_held, LeaseLostCallback on_lost,
                              HoldOptions options = {});
   // A Mirror of the members, whose handler runs for the first in and the last out.
-  [[nodiscard]] belfry::Mirror Presence(TopicFilter filter, PresenceHandler on_event);
-  // The same, with callbacks for its beginning and its end.
   [[nodiscard]] belfry::Mirror Presence(TopicFilter filter, PresenceHandler on_event,
-                                        const MirrorOptions& options);
+                                        const MirrorOptions& options = {});
 
   // See request.h. The future does not depend on the executor, so a handler may wait for it, unless
   // handlers run inline.
@@ -238,18 +240,22 @@ class BELFRY_API Client {
   // of its own to the node that the client is connected to, or any other. Close ends it. Not for an
   // inline executor's callbacks.
   FetchResult Fetch(std::string_view topic, const FetchOptions& options, const FetchVisitor& visit);
-  // The same, and reports requested messages that the log no longer has.
-  FetchResult Fetch(std::string_view topic, const FetchOptions& options, const FetchVisitor& visit,
-                    const FetchGapVisitor& on_gap);
-  // Only messages with one of these keys. Their offsets do not show what is missing; gaps do.
-  FetchResult FetchKeys(std::string_view topic, const std::vector<std::string>& keys,
-                        const FetchOptions& options, const FetchVisitor& visit,
-                        const FetchGapVisitor& on_gap = {});
+  // Short for FetchOptions::on_gap.
+  FetchResult Fetch(std::string_view topic, FetchOptions options, const FetchVisitor& visit,
+                    FetchGapVisitor on_gap) {
+    if (on_gap) options.on_gap = std::move(on_gap);
+    return Fetch(topic, options, visit);
+  }
   // A page of history: the last `count` messages before `before`, oldest first; with `keys`, of
   // those keys. A page with fewer is the first that the topic still has.
   FetchResult FetchBefore(std::string_view topic, const Position& before, uint32_t count,
                           const FetchVisitor& visit, const std::vector<std::string>& keys = {},
-                          std::chrono::milliseconds patience = std::chrono::seconds(10));
+                          std::chrono::milliseconds timeout = std::chrono::seconds(10)) {
+    return Fetch(
+        topic,
+        {.start = Start::LastMatching(count), .timeout = timeout, .keys = keys, .before = before},
+        visit);
+  }
   // Fetch without blocking. The result holds all messages, so limit them by the options. The future
   // does not depend on the executor.
   std::future<History> FetchAsync(std::string_view topic, const FetchOptions& options = {});
@@ -271,9 +277,7 @@ class BELFRY_API Client {
   // results of publishes, and closes. False: a step failed or ran out of time. A lease whose
   // on_lost has not returned by then expires after leave_after. Call it on a thread that the
   // executor does not need.
-  bool Drain(std::chrono::milliseconds timeout);
-  // The same, with a choice of what happens to members.
-  bool Drain(std::chrono::milliseconds timeout, HandOver hand_over);
+  bool Drain(std::chrono::milliseconds timeout, HandOver hand_over = HandOver::kNo);
   // Ends everything now: publishes that were written and not answered end UNKNOWN, those never
   // written FAILED; subscriptions fall silent; members and leases expire after leave_after. Safe
   // inside callbacks; again: nothing.

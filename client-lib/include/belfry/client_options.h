@@ -15,7 +15,6 @@
 
 #include "belfry/error.h"
 #include "belfry/executor.h"
-#include "belfry/options_layout.h"
 #include "belfry/position_store.h"
 #include "belfry/state.h"
 
@@ -41,30 +40,28 @@ enum class WhenFull {
   kFail,
 };
 
-// The thread on which a client reads, writes and keeps time. Any other number counts as kAuto,
-// because programs that were compiled before this option leave padding here.
+// The thread on which a client reads, writes and keeps time.
 enum class EventLoop {
   // As kShared with the default executor or a pool (MakeThreadPool). Any other executor may run
   // handlers in place, where a slow one would delay other clients: then as kOwn.
   kAuto,
   // One of the threads that the clients of this process share: one for each processor at most.
-  kShared = 0x5e1f0001,
+  kShared,
   // A thread for this client alone.
-  kOwn = 0x5e1f0002,
+  kOwn,
 };
 
-// Whether the frames of a connection are compressed. Any other number counts as kNone, as with
-// EventLoop.
+// Whether the frames of a connection are compressed.
 enum class Compression {
   // Nothing is compressed.
   kNone,
   // Frames above 1 KiB are compressed in both directions. That costs CPU time at both ends, so it
-  // pays on slow or metered links. The broker must be of version 0.4 or later.
-  kGzip = 0x5e1f0003,
+  // pays on slow or metered links.
+  kGzip,
 };
 
 // What Client::Create takes.
-struct BELFRY_OPTIONS ClientOptions {
+struct ClientOptions {
   // HOST:PORT of any nodes of the cluster, tried in random order; the others are learned from it.
   // "unix:PATH" is a Unix socket, which never uses TLS. "belfry://user:secret@a,b" also has a
   // login; "belfrys://a" uses TLS, with the system's authorities unless tls.ca_file is set.
@@ -122,12 +119,9 @@ struct BELFRY_OPTIONS ClientOptions {
   // The longest pause between two attempts to connect.
   std::chrono::milliseconds reconnect_backoff_max = std::chrono::seconds(5);
 
-  // For the library; leave it as it is.
-  OptionsLayout<ClientOptions> layout{};
 
   // The client's subscriptions count as no subscriber, in publish results or for requests. An
-  // observer cannot make requests, join, hold leases or work in a group. Needs a broker of 0.6 or
-  // later.
+  // observer cannot make requests, join, hold leases or work in a group.
   bool observer = false;
 };
 

@@ -42,9 +42,9 @@ class BELFRY_API DirectCalls {
                          const RequestOptions& options, std::function<void(Replies)> done) const;
   // Reads the value of a key, like Client::GetAsync.
   CancelFunction Get(std::string_view topic, std::string_view key,
-                     std::chrono::milliseconds patience, std::function<void(GetResult)> done) const;
+                     std::chrono::milliseconds timeout, std::function<void(GetResult)> done) const;
   // Counts keys or members, like Client::CountAsync.
-  CancelFunction Count(std::string_view topic, std::chrono::milliseconds patience,
+  CancelFunction Count(std::string_view topic, std::chrono::milliseconds timeout,
                        std::function<void(CountResult)> done) const;
   // Reads the history of a topic, like Client::FetchAsync.
   CancelFunction Fetch(std::string_view topic, const FetchOptions& options,

@@ -15,14 +15,17 @@
 
 #include "belfry/error.h"
 #include "belfry/message.h"
-#include "belfry/options_layout.h"
 #include "belfry/position.h"
 #include "belfry/start.h"
 
 namespace belfry {
 
+// Called in place of requested messages that the log no longer has. After a Start at a time, their
+// number may be unknown.
+using FetchGapVisitor = std::function<void(const Gap&)>;
+
 // Which messages a fetch reads.
-struct BELFRY_OPTIONS FetchOptions {
+struct FetchOptions {
   // Anything but Resume. Now gives nothing.
   Start start = Start::Earliest();
   // Exclusive; 0: up to where the log ends when the broker is asked.
@@ -32,21 +35,18 @@ struct BELFRY_OPTIONS FetchOptions {
   // The most bytes to read; 0: no limit.
   uint64_t max_bytes = 0;
   // The longest wait for what comes next, the connection included.
-  std::chrono::milliseconds patience = std::chrono::seconds(10);
-  // For the library; leave it as it is.
-  OptionsLayout<FetchOptions> layout{};
+  std::chrono::milliseconds timeout = std::chrono::seconds(10);
   // Only messages with one of these keys; empty: all messages.
   std::vector<std::string> keys{};
   // Only messages before this position. With Start::LastMatching, this pages backwards.
   std::optional<Position> before{};
+  // Gets each gap, in order with the messages. An asynchronous fetch calls it just before its
+  // callback, on the same thread; with a future, on a thread of the library, where it must not block.
+  FetchGapVisitor on_gap{};
 };
 
 // Called for each message in order; false ends the fetch.
 using FetchVisitor = std::function<bool(const Message&)>;
-
-// Called in place of requested messages that the log no longer has. After a Start at a time, their
-// number may be unknown.
-using FetchGapVisitor = std::function<void(const Gap&)>;
 
 // How a fetch ended.
 struct FetchResult {

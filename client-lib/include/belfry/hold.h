@@ -25,7 +25,6 @@
 
 #include "belfry/error.h"
 #include "belfry/export.h"
-#include "belfry/options_layout.h"
 #include "belfry/request.h"
 
 namespace belfry {
@@ -35,7 +34,7 @@ class Claim;
 }  // namespace client
 
 // Options for Client::Join and Client::Acquire.
-struct BELFRY_OPTIONS HoldOptions {
+struct HoldOptions {
   // The key is removed when the topic's leader has had no contact with the client for this long (1
   // s to 1 h).
   std::chrono::milliseconds leave_after = std::chrono::seconds(10);
@@ -45,8 +44,6 @@ struct BELFRY_OPTIONS HoldOptions {
   // Called when the hold ends because the broker refuses it: kNoKeys, kTooManyKeys or
   // kPermissionDenied. If this is null, ClientOptions::on_notice gets the error.
   std::function<void(const Error&)> on_refused{};
-  // For the library; leave it as it is.
-  OptionsLayout<HoldOptions> layout{};
   // Runs a lease's on_lost on a library thread, without waiting for the executor. on_lost may then
   // overlap with any other callback, except this lease's on_held.
   bool on_lost_at_once = false;
@@ -92,9 +89,7 @@ class BELFRY_API Hold {
   // a lease is lost, even if on_lost is still waiting for the executor.
   bool held() const;
   // Returns the lease's fencing token. Empty unless this is a lease that is currently held.
-  std::optional<uint64_t> fencing_token() const { return lease_number(); }
-  // An older spelling of fencing_token.
-  std::optional<uint64_t> lease_number() const;
+  std::optional<uint64_t> fencing_token() const;
   // Returns the error that ended the hold. Release sets no error.
   Error error() const;
 

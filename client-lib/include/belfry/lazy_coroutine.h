@@ -6,18 +6,12 @@
 // Threads: no state.
 #pragma once
 
+#include <coroutine>
 #include <type_traits>
 #include <utility>
 
-#ifdef __cpp_impl_coroutine
-#if __has_include(<coroutine>)
-#include <coroutine>
-#endif
-#endif
-
 namespace belfry::detail {
 
-#ifdef __cpp_lib_coroutine
 template <class Result>
 using PromiseOf = typename std::coroutine_traits<Result>::promise_type;
 
@@ -26,9 +20,5 @@ concept LazyCoroutine =
     std::is_same_v<decltype(std::declval<PromiseOf<std::invoke_result_t<Handler&, Arguments...>>&>()
                                 .initial_suspend()),
                    std::suspend_always>;
-#else
-template <class Handler, class... Arguments>
-concept LazyCoroutine = false;
-#endif
 
 }  // namespace belfry::detail

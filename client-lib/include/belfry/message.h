@@ -50,9 +50,7 @@ class BELFRY_API Message {
   // Its place in the log. Replay topics only, in live subscriptions too.
   std::optional<Position> position() const;
   // In a consumer group, the number of this delivery attempt. Otherwise 1.
-  uint32_t attempt() const { return tries(); }
-  // An older spelling of attempt.
-  uint32_t tries() const;
+  uint32_t attempt() const;
   // Identifies a stored message for good, also after a restore, so use it as the idempotency key.
   // Empty for a live message.
   std::string uid() const;

@@ -25,7 +25,6 @@
 #include "belfry/error.h"
 #include "belfry/export.h"
 #include "belfry/message.h"
-#include "belfry/options_layout.h"
 #include "belfry/subscription.h"
 
 namespace belfry {
@@ -41,9 +40,7 @@ using ChangeHandler = std::function<void(const Message& message, bool removed)>;
 
 // Options for Client::Mirror and Client::Presence. The callbacks run on the client's executor, in
 // order with the handler.
-struct BELFRY_OPTIONS MirrorOptions {
-  // For the library; leave it as it is.
-  OptionsLayout<MirrorOptions> layout{};
+struct MirrorOptions {
   // Called once, when the mirror has all values that existed when it started.
   std::function<void()> on_complete{};
   // Called when the mirror ends because the broker refuses it: kNoKeys or kPermissionDenied. The

@@ -17,7 +17,6 @@
 
 #include "belfry/error.h"
 #include "belfry/message.h"
-#include "belfry/options_layout.h"
 
 namespace belfry {
 
@@ -27,7 +26,7 @@ enum class AckLevel {
   kNone,
   // The broker took it in and handed it to every queue concerned.
   kAccepted,
-  // What the topic's durability promises; PublishOutcome::achieved says what that is: kStored, or
+  // What the topic's durability promises; PublishResult::achieved says what that is: kStored, or
   // kAccepted if the topic is kept in memory or written asynchronously. Replay topics only: others
   // refuse it. When the session is lost, the library sends such a message again in the next one,
   // under the same number, by which the log knows it: it is stored once.
@@ -52,7 +51,7 @@ constexpr const char* ToString(AckLevel level) {
 }
 
 // How a message is published.
-struct BELFRY_OPTIONS PublishOptions {
+struct PublishOptions {
   // What the result waits for.
   AckLevel ack = AckLevel::kAccepted;
   // Names and values that travel with the message.
@@ -61,18 +60,16 @@ struct BELFRY_OPTIONS PublishOptions {
   std::string key{};
   // When it passes: FAILED if the message was certainly never written, UNKNOWN otherwise.
   std::chrono::milliseconds timeout = std::chrono::seconds(10);
-  // Ask for PublishOutcome::subscribers and nodes; costs a few bytes of answer for each message.
+  // Ask for PublishResult::subscribers and nodes; costs a few bytes of answer for each message.
   // They come with the broker's answer, so `ack` is then at least kAccepted.
   bool want_counts = false;
-  // For the library; leave it as it is.
-  OptionsLayout<PublishOptions> layout{};
-  // Makes the publish safe to repeat for an hour, from any process: see PublishOutcome::duplicate.
+  // Makes the publish safe to repeat for an hour, from any process: see PublishResult::duplicate.
   // At most 256 bytes; empty means none. Requires a persistent topic, and implies at least kStored.
   std::string idempotency_key{};
 };
 
-// The result of a publish. Call it PublishResult; this is the name that compiled programs link to.
-struct PublishOutcome {
+// The result of a publish.
+struct PublishResult {
   // Whether the message was published.
   enum class Kind {
     // At least `achieved` is true.
@@ -96,24 +93,20 @@ struct PublishOutcome {
   uint32_t nodes = 0;
   // Set unless OK.
   Error error{};
+  // See idempotent().
+  bool is_idempotent = false;
+  // See duplicate().
+  bool is_duplicate = false;
 
   // True if the kind is kOk.
   bool ok() const { return kind == Kind::kOk; }
   // True if the broker has honoured the idempotency key.
-  bool idempotent() const { return ok() && (error.retry_after_ms & kIdempotentFlag) != 0; }
+  bool idempotent() const { return is_idempotent; }
   // True if an earlier publish with the same idempotency key has stored the message. The position
   // and the sum are those of that publish.
-  bool duplicate() const { return ok() && (error.retry_after_ms & kDuplicateFlag) != 0; }
-
-  // For the library. Compiled programs rely on the size of this struct, so an OK result keeps its
-  // flags in the unused error.retry_after_ms.
-  static constexpr uint32_t kIdempotentFlag = 1;
-  // For the library; see kIdempotentFlag.
-  static constexpr uint32_t kDuplicateFlag = 2;
+  bool duplicate() const { return is_duplicate; }
 };
 
-// The result of a publish.
-using PublishResult = PublishOutcome;
 // Gets the result of a publish.
 using PublishCallback = std::function<void(const PublishResult&)>;
 
@@ -130,14 +123,12 @@ constexpr const char* ToString(PublishResult::Kind kind) {
   return "unknown";
 }
 
-// The result of Client::Add. Call it AddResult; this is the name that compiled programs link to.
-struct AddOutcome : PublishOutcome {
+// The result of Client::Add.
+struct AddResult : PublishResult {
   // What the value is now. Set if OK.
   std::optional<int64_t> sum{};
 };
 
-// The result of Client::Add.
-using AddResult = AddOutcome;
 // Gets the result of Client::Add.
 using AddCallback = std::function<void(const AddResult&)>;
 

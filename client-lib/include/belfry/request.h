@@ -22,12 +22,11 @@
 
 #include "belfry/error.h"
 #include "belfry/message.h"
-#include "belfry/options_layout.h"
 
 namespace belfry {
 
 // Options for Client::Request.
-struct BELFRY_OPTIONS RequestOptions {
+struct RequestOptions {
   // How long to wait for replies.
   std::chrono::milliseconds timeout = std::chrono::seconds(5);
   // The request completes after this many replies, or when all subscribers have replied. 0 waits
@@ -37,8 +36,6 @@ struct BELFRY_OPTIONS RequestOptions {
   std::optional<std::string> key{};
   // Names and values that travel with the request.
   std::vector<std::pair<std::string, std::string>> headers{};
-  // For the library; leave it as it is.
-  OptionsLayout<RequestOptions> layout{};
 };
 
 // The result of a request.

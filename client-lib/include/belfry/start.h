@@ -52,8 +52,8 @@ class Start {
   static Start State() { return Start(Kind::kState).WithValues(); }
   // The last `count` messages of each topic.
   static Start Last(uint64_t count) { return Start(Kind::kLast, count); }
-  // The last so many with one of the keys of SubscribeToKeys or FetchKeys; Last counts those of all
-  // keys. For one topic, without wildcards.
+  // The last so many with one of the keys in the options; Last counts those of all keys.
+  // For one topic, without wildcards.
   static Start LastMatching(uint64_t count) { return Start(Kind::kLastMatching, count); }
   // Needs a Literal filter. An offset below what is kept begins with what is kept, behind a Gap.
   static Start AtOffset(uint64_t offset) { return Start(Kind::kOffset, offset); }
@@ -72,8 +72,7 @@ class Start {
                             ? Time::duration(kLongest)
                             : std::chrono::duration_cast<Time::duration>(age);
     Start start = AtTime(std::chrono::system_clock::now() - before);
-    const Steady since = std::chrono::steady_clock::now() - before;
-    start.number_ = static_cast<uint64_t>(since.time_since_epoch().count());
+    start.since_ = std::chrono::steady_clock::now() - before;
     return start;
   }
   // Where another subscription with the same filter stood: see Subscription::positions.
@@ -100,7 +99,7 @@ class Start {
   }
 
   // Which function has made it.
-  Kind kind() const { return static_cast<Kind>(kind_); }
+  Kind kind() const { return kind_; }
   // Whether SkipDamaged was applied.
   bool skips_damaged() const { return skip_damaged_; }
   // Whether it is State, or WithValues was applied.
@@ -110,24 +109,19 @@ class Start {
   // The time of kTime; of an Age by the clock of this machine.
   Time time() const { return time_; }
   // Of an Age: where it begins, by a clock that nobody sets.
-  std::optional<Steady> since() const {
-    if (kind() != Kind::kTime || number_ == 0) return std::nullopt;
-    return Steady(Steady::duration(static_cast<Steady::rep>(number_)));
-  }
+  std::optional<Steady> since() const { return since_; }
   // The positions of kResume.
   const Positions& positions() const { return positions_; }
 
  private:
-  explicit Start(Kind kind, uint64_t number = 0)
-      : kind_(static_cast<uint16_t>(kind)), number_(number) {}
+  explicit Start(Kind kind, uint64_t number = 0) : kind_(kind), number_(number) {}
 
-  // All stand where 0.1.0 has the Kind, an int: its upper half is 0.
-  uint16_t kind_;
+  Kind kind_;
   bool skip_damaged_ = false;
   bool with_values_ = false;
-  // Of kTime: what since() says, or 0.
   uint64_t number_;
   Time time_;
+  std::optional<Steady> since_;
   Positions positions_;
 };
 

@@ -23,7 +23,6 @@
 #include "belfry/error.h"
 #include "belfry/export.h"
 #include "belfry/message.h"
-#include "belfry/options_layout.h"
 #include "belfry/overflow_policy.h"
 #include "belfry/start.h"
 #include "belfry/topic_attached.h"
@@ -33,16 +32,6 @@ namespace belfry {
 
 namespace client {
 class LocalSubscription;
-
-// What follows `concurrency` in an initializer of SubscribeOptions that names no fields.
-struct OptionsByPosition {
-  size_t queue_messages_max = 0;
-  size_t queue_bytes_max = 0;
-  std::optional<Start> start{};
-  std::function<void(Verdict)> on_verdict{};
-  std::function<void(const TopicAttached&)> on_attached{};
-  std::string name{};
-};
 }  // namespace client
 
 // Gets each message.
@@ -50,7 +39,7 @@ using MessageHandler = std::function<void(const Message&)>;
 
 // All of these run on the client's executor, in order with the messages, one at a time (but see
 // `concurrency`).
-struct BELFRY_OPTIONS SubscribeOptions {
+struct SubscribeOptions {
   // Messages were lost between the one before and the one after.
   std::function<void(const Gap&)> on_gap{};
   // From here on, what any broker accepts reaches the handler or shows as a Gap. Called once,
@@ -70,10 +59,6 @@ struct BELFRY_OPTIONS SubscribeOptions {
   // executor must have as many threads for it to help. The queue's bounds are divided by this
   // number.
   int concurrency = 1;
-  // For the library; leave it as it is. It keeps `parallel` out of an initializer by position.
-  client::OptionsByPosition by_position{};
-  // An older spelling of concurrency, which counts if that is 1.
-  int parallel = 1;
   // How many messages may wait for the handler; 0: the client's default.
   size_t queue_messages_max = 0;
   // The same limit in bytes.
@@ -95,8 +80,12 @@ struct BELFRY_OPTIONS SubscribeOptions {
   // under this name (up to 128 bytes, no control characters), and if something is kept, it is the
   // start instead of `start`. One subscription at a time has a name.
   std::string name{};
-  // For the library; leave it as it is.
-  OptionsLayout<SubscribeOptions> layout{};
+  // Only messages with one of these keys ("": without a key), of one replay topic. An empty list
+  // selects none until Subscription::SetKeys. Without a `start`, the subscription begins now.
+  std::optional<std::vector<std::string>> keys{};
+  // Called once, when the handler has had all messages that were stored when the subscription
+  // began. Without a `start`, the subscription begins now.
+  std::function<void()> on_caught_up{};
 };
 
 // A subscription, which ends with this object.
@@ -135,7 +124,7 @@ class BELFRY_API Subscription {
   // runs, or what is under way counts as not done.
   Positions positions() const;
 
-  // For subscriptions of Client::SubscribeToKeys: replaces the keys. Messages that are published
+  // Replaces SubscribeOptions::keys, which must have been set. Messages that are published
   // with the new keys from now on arrive.
   Error SetKeys(std::vector<std::string> keys);
 

@@ -9,12 +9,10 @@
 #include <cstdint>
 #include <optional>
 
-#include "belfry/options_layout.h"
-
 namespace belfry {
 
 // The settings of a topic.
-struct BELFRY_OPTIONS TopicOptions {
+struct TopicOptions {
   // Where messages are stored.
   enum class Replay : uint8_t {
     // In memory. Messages are lost when the node restarts.
@@ -44,8 +42,6 @@ struct BELFRY_OPTIONS TopicOptions {
   std::optional<uint32_t> replicas{};
   // The maximum number of keys per topic.
   std::optional<uint32_t> keys{};
-  // For the library; leave it as it is.
-  OptionsLayout<TopicOptions> layout{};
 };
 
 }  // namespace belfry

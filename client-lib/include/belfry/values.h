@@ -17,18 +17,17 @@
 
 #include "belfry/error.h"
 #include "belfry/message.h"
-#include "belfry/options_layout.h"
 #include "belfry/position.h"
 
 namespace belfry {
 
 // Options for Client::Put, Client::Remove and Client::Add.
-struct BELFRY_OPTIONS PutOptions {
+struct PutOptions {
   // Writes only if the key has no value. Otherwise the result is kConditionFailed, with the
   // position of the existing value.
   bool if_absent = false;
   // Writes only if the current value has this position (compare-and-set). See Message::position and
-  // PublishOutcome::position.
+  // PublishResult::position.
   std::optional<Position> if_value{};
   // The value is removed after this time; 0 means never.
   std::chrono::milliseconds ttl{0};
@@ -36,8 +35,6 @@ struct BELFRY_OPTIONS PutOptions {
   std::vector<std::pair<std::string, std::string>> headers{};
   // See PublishOptions::timeout.
   std::chrono::milliseconds timeout = std::chrono::seconds(10);
-  // For the library; leave it as it is.
-  OptionsLayout<PutOptions> layout{};
   // See PublishOptions::idempotency_key.
   std::string idempotency_key{};
 };

@@ -26,7 +26,6 @@
 #include "belfry/error.h"
 #include "belfry/export.h"
 #include "belfry/message.h"
-#include "belfry/options_layout.h"
 #include "belfry/start.h"
 
 namespace belfry {
@@ -37,11 +36,9 @@ class GroupWorker;
 
 // The settings of a consumer group. Each field that is set replaces the group's setting when the
 // worker starts.
-struct [[gnu::abi_tag("v5")]] GroupSettings {
+struct GroupSettings {
   // A message that is not acknowledged within this time is redelivered. Default: 30 s.
   std::optional<std::chrono::milliseconds> deadline{};
-  // An older spelling of max_attempts.
-  std::optional<uint32_t> tries{};
   // The delay before the second delivery attempt, which doubles with each further attempt. Default:
   // 1 s.
   std::optional<std::chrono::milliseconds> backoff{};
@@ -56,13 +53,11 @@ struct [[gnu::abi_tag("v5")]] GroupSettings {
 };
 
 // Options for Client::Work and Client::ServeInGroup.
-struct BELFRY_OPTIONS WorkOptions {
+struct WorkOptions {
   // The settings of the group.
   GroupSettings settings{};
   // Where a new group begins: Earliest, Now, AtTime or Age.
   Start start = Start::Earliest();
-  // An older spelling of concurrency.
-  uint32_t parallel = 1;
   // The maximum number of messages that wait for a handler in this process. The default is as many
   // as the handlers finish in 50 ms, up to 1,000. Deadlines run while messages wait.
   std::optional<uint32_t> prefetch{};
@@ -75,10 +70,8 @@ struct BELFRY_OPTIONS WorkOptions {
   // this is null, ClientOptions::on_notice gets the error. Temporary refusals always go to
   // on_notice.
   std::function<void(const Error&)> on_refused{};
-  // How many handlers may run at once, 1 to 1024; by default 1. The executor needs as many threads.
-  std::optional<uint32_t> concurrency{};
-  // For the library; leave it as it is.
-  OptionsLayout<WorkOptions> layout{};
+  // How many handlers may run at once, 1 to 1024. The executor needs as many threads.
+  uint32_t concurrency = 1;
 };
 
 // A member of a consumer group, which leaves with this object.

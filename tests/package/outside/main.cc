@@ -23,7 +23,7 @@ int main(int argc, char** argv) {
       belfry::Literal("outside"),
       [&](const belfry::Message& message) { received.set_value(std::string(message.payload())); });
   if (!subscription.WaitUntilConfirmed(std::chrono::seconds(30))) return 1;
-  const belfry::PublishOutcome outcome = client->Publish("outside", "in").get();
+  const belfry::PublishResult outcome = client->Publish("outside", "in").get();
   if (!outcome.ok()) {
     std::cerr << outcome.error.text << "\n";
     return 1;

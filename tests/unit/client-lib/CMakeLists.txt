@@ -4,7 +4,7 @@ belfry_test(client_lib_test
   SOURCES client_close_test.cc client_exceptions_test.cc client_login_test.cc client_publish_test.cc client_session_test.cc
           connect_failure_test.cc contact_test.cc deadline_test.cc error_test.cc event_queue_overflow_test.cc event_queue_test.cc
           fanout_overflow_test.cc fanout_test.cc history_reader_test.cc login_test.cc lying_broker_test.cc options_check_test.cc
-          positions_json_test.cc publish_queue_test.cc record_test.cc released_layout_test.cc replay_test.cc strand_set_test.cc subscription_ledger_test.cc
+          positions_json_test.cc publish_queue_test.cc record_test.cc replay_test.cc strand_set_test.cc subscription_ledger_test.cc
           time_slice_test.cc values_test.cc
   THREADS client_threads_test.cc executor_test.cc loop_runner_test.cc position_store_test.cc
   DEPS belfry_client_core

@@ -14,7 +14,7 @@ namespace belfry::client {
 namespace {
 
 using std::chrono::milliseconds;
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 
 std::vector<State> StatesSeenBy(const ClientHarness& client) {
   std::vector<State> states;
@@ -82,7 +82,7 @@ TEST(ClientClose, InsideAHandlerAndInsideAnOutcome) {
       client.core->Subscribe(Literal("t"), [&](const Message&) { client.core->Close(); }, {});
   client.ConfirmLast();
   bool told = false;
-  client.core->Publish("t", "1", {}, PublishCallback([&](const PublishOutcome& outcome) {
+  client.core->Publish("t", "1", {}, PublishCallback([&](const PublishResult& outcome) {
                          told = true;
                          EXPECT_EQ(outcome.kind, Kind::kUnknown);
                          client.core->Close();

@@ -59,7 +59,7 @@ TEST(ClientExceptions, EveryOtherCallbackToo) {
       Literal("t"), [](const Message&) {}, std::move(subscribe));
   client.ConfirmLast();
   client.SayGap(v1::GAP_CAUSE_OVERFLOW);
-  const auto throws = [](const PublishOutcome&) { throw std::runtime_error("outcome"); };
+  const auto throws = [](const PublishResult&) { throw std::runtime_error("outcome"); };
   client.core->Publish("", "refused at once", {}, PublishCallback(throws));
   client.core->Publish("t", "taken in", {}, PublishCallback(throws));
   client.transport().FinishWrites();

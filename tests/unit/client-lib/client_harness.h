@@ -64,6 +64,7 @@ class ClientHarness {
     v1::ServerFrame frame;
     v1::Welcome* welcome = frame.mutable_welcome();
     welcome->set_version(1);
+    welcome->set_idempotency_keys(true);
     welcome->set_node_id("node-1");
     welcome->set_resume_token("0123456789abcdef");
     welcome->set_heartbeat_ms(5000);
@@ -118,10 +119,10 @@ class ClientHarness {
     transport().Say(frame);
   }
 
-  std::future<PublishOutcome> Publish(const std::string& topic, const std::string& payload,
+  std::future<PublishResult> Publish(const std::string& topic, const std::string& payload,
                                       const PublishOptions& options = {}) {
-    std::promise<PublishOutcome> promise;
-    std::future<PublishOutcome> future = promise.get_future();
+    std::promise<PublishResult> promise;
+    std::future<PublishResult> future = promise.get_future();
     core->Publish(topic, payload, options, std::move(promise));
     return future;
   }
@@ -140,7 +141,7 @@ class ClientHarness {
     }
     return "";
   }
-  static bool Settled(const std::future<PublishOutcome>& future) {
+  static bool Settled(const std::future<PublishResult>& future) {
     return future.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
   }
 

@@ -20,12 +20,12 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 
 TEST(ClientPublish, IdleIsWrittenAtOnceAndALoadGathers) {
   ClientHarness client;
   client.Connect();
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (int i = 0; i < 100; ++i) futures.push_back(client.Publish("t", std::to_string(i)));
   ASSERT_EQ(client.transport().last().publish().messages_size(), 1);
   client.transport().FinishWrite();
@@ -88,12 +88,12 @@ TEST(ClientPublish, OutcomesCarryCountsAndErrors) {
   second->set_outcome(v1::OUTCOME_FAILED);
   second->mutable_error()->set_code(Error::kBadHeader);
   client.transport().Say(frame);
-  const PublishOutcome one = ok.get();
+  const PublishResult one = ok.get();
   EXPECT_TRUE(one.ok());
   EXPECT_EQ(one.achieved, AckLevel::kAccepted);
   EXPECT_EQ(one.subscribers, 7u);
   EXPECT_EQ(one.nodes, 2u);
-  const PublishOutcome two = failed.get();
+  const PublishResult two = failed.get();
   EXPECT_EQ(two.kind, Kind::kFailed);
   EXPECT_EQ(two.error.code, Error::kBadHeader);
 }
@@ -101,12 +101,12 @@ TEST(ClientPublish, OutcomesCarryCountsAndErrors) {
 TEST(ClientPublish, AnAdditionTellsItsSumAndAConditionWhatIsThere) {
   ClientHarness client;
   client.Connect();
-  std::promise<AddOutcome> promise;
-  std::future<AddOutcome> future = promise.get_future();
+  std::promise<AddResult> promise;
+  std::future<AddResult> future = promise.get_future();
   client.core->Publish("t", "", ChangeOf("n", {}, 5), std::move(promise));
   std::optional<int64_t> told;
   client.core->Publish("t", "", ChangeOf("n", {}, 2),
-                       CallbackOf([&told](const AddOutcome& outcome) { told = outcome.sum; }));
+                       CallbackOf([&told](const AddResult& outcome) { told = outcome.sum; }));
   PutOptions put;
   put.if_value = Position{0x7f, 12};
   put.ttl = seconds(30);
@@ -134,7 +134,7 @@ TEST(ClientPublish, AnAdditionTellsItsSumAndAConditionWhatIsThere) {
   client.transport().Say(frame);
   EXPECT_EQ(future.get().sum, 5);
   EXPECT_EQ(told, 7);
-  const PublishOutcome outcome = failed.get();
+  const PublishResult outcome = failed.get();
   EXPECT_EQ(outcome.error.code, Error::kConditionFailed);
   EXPECT_EQ(outcome.position, (Position{0x7f, 13}));
 }
@@ -146,7 +146,7 @@ TEST(ClientPublish, WaitsForTheConnectionUntilItsDeadline) {
   auto lost = client.Publish("t", "brief", brief);
   auto kept = client.Publish("t", "kept");
   client.Advance(milliseconds(100));
-  const PublishOutcome outcome = lost.get();
+  const PublishResult outcome = lost.get();
   EXPECT_EQ(outcome.kind, Kind::kFailed);
   EXPECT_EQ(outcome.error.code, Error::kTimeout);
   client.Welcome();
@@ -240,7 +240,7 @@ TEST(ClientPublish, ARefusalIsToldAtOnceThoughTheExecutorIsStuck) {
   stuck->tasks.clear();
   int refused = 0;
   for (int i = 1; i <= 1'000; ++i) {
-    client.core->Publish("", "x", {}, PublishCallback([&](const PublishOutcome& outcome) {
+    client.core->Publish("", "x", {}, PublishCallback([&](const PublishResult& outcome) {
                            EXPECT_EQ(outcome.error.code, Error::kBadTopic);
                            ++refused;
                          }));
@@ -259,7 +259,7 @@ TEST(ClientPublish, RoomIsToldOnceForEachTimeItWasFull) {
   ClientHarness client(std::move(options));
   client.Connect();
   for (int round = 1; round <= 2; ++round) {
-    std::vector<std::future<PublishOutcome>> taken;
+    std::vector<std::future<PublishResult>> taken;
     for (int i = 0; i < 4; ++i) taken.push_back(client.Publish("t", "1"));
     for (int i = 0; i < 3; ++i) {
       EXPECT_EQ(client.Publish("t", "1").get().error.code, Error::kInFlightFull);
@@ -282,19 +282,19 @@ TEST(ClientPublish, RoomIsNotToldBeforeWhatWasRefusedWouldFit) {
   options.publish_when_full = WhenFull::kFail;
   options.publish_in_flight_bytes_max = 2'800;
   const std::string large(2'000, 'l');
-  std::vector<PublishOutcome::Kind> kinds;
+  std::vector<PublishResult::Kind> kinds;
   int told = 0;
   ClientCore* core = nullptr;
   options.on_publish_room = [&] {
     if (++told > 10) return;
     core->Publish("t", large, {},
-                  [&](const PublishOutcome& outcome) { kinds.push_back(outcome.kind); });
+                  [&](const PublishResult& outcome) { kinds.push_back(outcome.kind); });
   };
   ClientHarness client(std::move(options));
   core = client.core.get();
   client.Connect();
   // Its bytes are free only when its callback has run.
-  client.core->Publish("t", std::string(1'000, 's'), {}, [](const PublishOutcome&) {});
+  client.core->Publish("t", std::string(1'000, 's'), {}, [](const PublishResult&) {});
   EXPECT_EQ(client.Publish("t", large).get().error.code, Error::kInFlightFull);
   client.transport().FinishWrites();
   client.AckThrough(1);
@@ -344,7 +344,7 @@ TEST(ClientPublish, WhatCannotBePublishedFailsAtOnce) {
   ClientHarness client;
   client.Connect();
   const auto code_of = [&](const std::string& topic, const std::string& payload) {
-    const PublishOutcome outcome = client.Publish(topic, payload).get();
+    const PublishResult outcome = client.Publish(topic, payload).get();
     EXPECT_EQ(outcome.kind, Kind::kFailed);
     return outcome.error.code;
   };
@@ -374,8 +374,8 @@ TEST(ClientPublish, AFullQueueNeverBlocksACallback) {
   options.publish_in_flight_bytes_max = 2'000;
   ClientHarness client(std::move(options));
   client.Connect();
-  std::future<PublishOutcome> first = client.Publish("t", std::string(1'500, 'x'));
-  std::future<PublishOutcome> inside;
+  std::future<PublishResult> first = client.Publish("t", std::string(1'500, 'x'));
+  std::future<PublishResult> inside;
   Subscription subscription = client.core->Subscribe(
       Literal("t"), [&](const Message&) { inside = client.Publish("t", std::string(1'500, 'x')); },
       {});
@@ -390,7 +390,7 @@ TEST(ClientPublish, CallbacksComeInOrder) {
   client.Connect();
   std::vector<int> order;
   for (int i = 0; i < 600; ++i) {
-    client.core->Publish("t", "x", {}, PublishCallback([&order, i](const PublishOutcome& outcome) {
+    client.core->Publish("t", "x", {}, PublishCallback([&order, i](const PublishResult& outcome) {
                            EXPECT_TRUE(outcome.ok());
                            order.push_back(i);
                          }));

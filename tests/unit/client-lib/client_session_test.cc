@@ -17,7 +17,7 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 
 std::vector<State> StatesOf(const ClientHarness& client) {
   std::vector<State> states;
@@ -509,6 +509,25 @@ TEST(ClientSession, AMoveDoesNotWaitForOutcomesForEver) {
   client.transport().FinishWrites();
   client.Advance(milliseconds(500));
   EXPECT_TRUE(client.transport().cancelled());
+}
+
+TEST(ClientSession, ABrokerBefore06IsRefusedUntilItIsUpgraded) {
+  Error reason;
+  ClientOptions options;
+  options.on_state = [&](const StateChange& change) { reason = change.reason; };
+  ClientHarness client(std::move(options));
+  client.core->Step();
+  v1::ServerFrame old = ClientHarness::WelcomeFrame();
+  old.mutable_welcome()->clear_idempotency_keys();
+  client.Welcome(old);
+  EXPECT_EQ(client.core->stats().connects, 0u);
+  client.Break();
+  EXPECT_EQ(reason.code, Error::kVersionMismatch);
+  EXPECT_TRUE(reason.text.contains("through 0.6, or with all nodes stopped")) << reason.text;
+
+  client.AwaitAttempt();
+  client.Welcome();
+  EXPECT_EQ(client.core->stats().connects, 1u);
 }
 
 TEST(ClientSession, NoticesReachTheObserver) {

@@ -46,8 +46,8 @@ class ThreadedClient {
     core->AwaitEnd();
   }
 
-  std::future<PublishOutcome> Publish(const std::string& topic, const std::string& payload) {
-    std::promise<PublishOutcome> promise;
+  std::future<PublishResult> Publish(const std::string& topic, const std::string& payload) {
+    std::promise<PublishResult> promise;
     auto future = promise.get_future();
     core->Publish(topic, payload, {}, std::move(promise));
     return future;
@@ -128,7 +128,7 @@ TEST(ClientThreads, TopicsInParallelEachInItsOrder) {
   std::atomic<int> handled{0};
   std::promise<void> all;
   SubscribeOptions subscribe;
-  subscribe.parallel = 4;
+  subscribe.concurrency = 4;
   Subscription subscription = client.core->Subscribe(
       Wildcard("t.*"),
       [&](const Message& message) {
@@ -205,15 +205,15 @@ TEST(ClientThreads, EveryOutcomeComesThoughConnectionsBreak) {
   ThreadedClient client({}, /*frames_until_break=*/7);
   int ok = 0;
   int unknown = 0;
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (int i = 0; i < 2'000; ++i) {
     futures.push_back(client.Publish("t", std::to_string(i)));
     if (i % 20 == 0) futures.back().wait();
   }
   for (auto& future : futures) {
     ASSERT_EQ(future.wait_for(kPatience), std::future_status::ready);
-    const PublishOutcome outcome = future.get();
-    EXPECT_NE(outcome.kind, PublishOutcome::Kind::kFailed);
+    const PublishResult outcome = future.get();
+    EXPECT_NE(outcome.kind, PublishResult::Kind::kFailed);
     ++(outcome.ok() ? ok : unknown);
   }
   EXPECT_GT(ok, 0);
@@ -225,7 +225,7 @@ TEST(ClientThreads, ABlockedPublishGoesOnWhenThereIsRoom) {
   ClientOptions options;
   options.publish_in_flight_bytes_max = 4'000;
   ThreadedClient client(std::move(options));
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (int i = 0; i < 1'000; ++i) futures.push_back(client.Publish("t", std::string(500, 'x')));
   for (auto& future : futures) EXPECT_TRUE(future.get().ok());
 }
@@ -243,7 +243,7 @@ TEST(ClientThreads, CloseInsideAHandlerWhilePublishing) {
                                                        },
                                                        {});
     ASSERT_TRUE(subscription.WaitUntilConfirmed(kPatience));
-    std::vector<std::future<PublishOutcome>> futures;
+    std::vector<std::future<PublishResult>> futures;
     for (int i = 0; i < 50; ++i) futures.push_back(client.Publish("t", "x"));
     ASSERT_EQ(closed.get_future().wait_for(kPatience), std::future_status::ready);
     for (auto& future : futures) {
@@ -257,7 +257,7 @@ TEST(ClientThreads, DestroyedInsideItsOwnCallback) {
     auto client = std::make_unique<ThreadedClient>();
     std::promise<void> gone;
     ThreadedClient* raw = client.get();
-    raw->core->Publish("t", "x", {}, PublishCallback([&](const PublishOutcome&) {
+    raw->core->Publish("t", "x", {}, PublishCallback([&](const PublishResult&) {
                          client.reset();
                          gone.set_value();
                        }));
@@ -275,7 +275,7 @@ TEST(ClientThreads, DestroyedInsideACallbackOfAnotherClientOnTheSameThread) {
     options.on_state = [](const StateChange&) {};
     auto other = std::make_unique<ThreadedClient>(options);
     std::promise<void> gone;
-    one.core->Publish("t", "x", {}, PublishCallback([&](const PublishOutcome&) {
+    one.core->Publish("t", "x", {}, PublishCallback([&](const PublishResult&) {
                         other.reset();
                         gone.set_value();
                       }));
@@ -286,7 +286,7 @@ TEST(ClientThreads, DestroyedInsideACallbackOfAnotherClientOnTheSameThread) {
 TEST(ClientThreads, DestroyedInsideTheCallbackOfARefusal) {
   auto client = std::make_unique<ThreadedClient>();
   ThreadedClient* raw = client.get();
-  raw->core->Publish("", "x", {}, PublishCallback([&](const PublishOutcome&) { client.reset(); }));
+  raw->core->Publish("", "x", {}, PublishCallback([&](const PublishResult&) { client.reset(); }));
   EXPECT_EQ(client, nullptr);
 }
 
@@ -295,7 +295,7 @@ TEST(ClientThreads, TheEndWaitsForCallbacks) {
   {
     ThreadedClient client;
     for (int i = 0; i < 200; ++i) {
-      client.core->Publish("t", "x", {}, PublishCallback([&](const PublishOutcome&) { ++called; }));
+      client.core->Publish("t", "x", {}, PublishCallback([&](const PublishResult&) { ++called; }));
     }
   }
   EXPECT_EQ(called, 200);
@@ -322,7 +322,7 @@ TEST(ClientThreads, AHandlerOnTheConnectionsOwnThread) {
 
 TEST(ClientThreads, DrainWaitsForOutcomes) {
   ThreadedClient client;
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (int i = 0; i < 500; ++i) futures.push_back(client.Publish("t", "x"));
   EXPECT_TRUE(client.core->Drain(kPatience));
   for (auto& future : futures) EXPECT_TRUE(future.get().ok());

@@ -8,7 +8,7 @@
 namespace belfry::client {
 namespace {
 
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 
 TEST(LyingBroker, ARefusalWithoutAReasonIsAnErrorAllTheSame) {
   ClientHarness client;
@@ -36,7 +36,7 @@ TEST(LyingBroker, AFailureWithoutAReasonIsAnErrorAllTheSame) {
   outcome->set_sequence(1);
   outcome->set_outcome(v1::OUTCOME_FAILED);
   client.transport().Say(frame);
-  const PublishOutcome heard = future.get();
+  const PublishResult heard = future.get();
   EXPECT_EQ(heard.kind, Kind::kFailed);
   EXPECT_EQ(heard.error.code, Error::kProtocolError);
 }

@@ -91,7 +91,7 @@ TEST_F(PublishAndWait, ThreadsAndCallbacksShareOneClient) {
       for (int i = 0; i < 500; ++i) {
         confirmed += client->PublishAndWait("t", "x", patient_).ok() ? 1 : 0;
         if (i % 10 != 0) continue;
-        client->Publish("t", "x", patient_, [&](const PublishOutcome&) {
+        client->Publish("t", "x", patient_, [&](const PublishResult&) {
           confirmed += client->PublishAndWait("t", "from a callback", patient_).ok() ? 1 : 0;
         });
       }
@@ -103,7 +103,7 @@ TEST_F(PublishAndWait, ThreadsAndCallbacksShareOneClient) {
 
 TEST_F(PublishAndWait, EndsWithItsTimeoutAndTheLoopReadsAgain) {
   const auto client = NewClient();
-  const PublishOutcome outcome =
+  const PublishResult outcome =
       client->PublishAndWait("t", "say nothing", Within(std::chrono::milliseconds(20)));
   EXPECT_EQ(outcome.error.code, Error::kTimeout);
   EXPECT_TRUE(client->Publish("t", "x", patient_).get().ok());
@@ -111,7 +111,7 @@ TEST_F(PublishAndWait, EndsWithItsTimeoutAndTheLoopReadsAgain) {
 
 TEST_F(PublishAndWait, EndsWithItsSessionAndTheClientReconnects) {
   const auto client = NewClient();
-  EXPECT_EQ(client->PublishAndWait("t", "hang up", patient_).kind, PublishOutcome::Kind::kUnknown);
+  EXPECT_EQ(client->PublishAndWait("t", "hang up", patient_).kind, PublishResult::Kind::kUnknown);
   EXPECT_TRUE(client->PublishAndWait("t", "x", patient_).ok());
 }
 
@@ -123,7 +123,7 @@ TEST_F(PublishAndWait, EndsWhenAnotherThreadClosesTheClient) {
   });
   EXPECT_EQ(client->PublishAndWait("t", "say nothing", patient_).error.code, Error::kClientClosed);
   closer.join();
-  EXPECT_EQ(client->PublishAndWait("t", "x").kind, PublishOutcome::Kind::kFailed);
+  EXPECT_EQ(client->PublishAndWait("t", "x").kind, PublishResult::Kind::kFailed);
 }
 
 TEST_F(PublishAndWait, WorksWithEveryExecutorAndAckLevel) {

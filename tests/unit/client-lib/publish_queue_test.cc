@@ -10,17 +10,17 @@
 namespace belfry::client {
 namespace {
 
-using Kind = PublishOutcome::Kind;
+using Kind = PublishResult::Kind;
 
 constexpr size_t kNoLimit = size_t{64} << 20;
 
 class PublishQueueTest : public testing::Test {
  protected:
-  std::future<PublishOutcome> Add(const std::string& topic, const std::string& payload,
+  std::future<PublishResult> Add(const std::string& topic, const std::string& payload,
                                   PublishOptions options = {},
                                   Instant deadline = Instant(std::chrono::hours(1))) {
-    std::promise<PublishOutcome> promise;
-    std::future<PublishOutcome> future = promise.get_future();
+    std::promise<PublishResult> promise;
+    std::future<PublishResult> future = promise.get_future();
     queue_.Add(topic, payload, options, deadline, std::move(promise));
     return future;
   }
@@ -142,7 +142,7 @@ TEST_F(PublishQueueTest, EncodesAllFieldsAsGeneratedCodeReadsThem) {
 }
 
 TEST_F(PublishQueueTest, WhatGatheredIsOneFrameWithConsecutiveSequences) {
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (int i = 0; i < 5; ++i) futures.push_back(Add("t", std::to_string(i)));
   const v1::PublishBatch first = Take();
   EXPECT_EQ(first.messages_size(), 5);
@@ -181,7 +181,7 @@ TEST_F(PublishQueueTest, ResultsOfAnotherProducerAndOfUnknownSequencesAreIgnored
 }
 
 TEST_F(PublishQueueTest, AnOutcomeOfManyIsThatOfEach) {
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (int i = 0; i < 4; ++i) futures.push_back(Add("t", "x"));
   Take();
   v1::PublishResults results;
@@ -263,7 +263,7 @@ TEST_F(PublishQueueTest, LosingTheSessionMakesWrittenOnesUnknownAndKeepsTheRest)
 }
 
 TEST_F(PublishQueueTest, AResumeSendsAgainExactlyWhatDidNotArriveInItsOrder) {
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   const auto add = [&](const std::string& payload) { futures.push_back(Add("t", payload)); };
   for (const char* payload : {"1", "2", "3"}) add(payload);
   Take();
@@ -349,7 +349,7 @@ TEST_F(PublishQueueTest, CallbacksKeepTheirBytesUntilTheyHaveRun) {
 }
 
 TEST_F(PublishQueueTest, FramesStayWithinTheBrokersLimit) {
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (int i = 0; i < 10; ++i) futures.push_back(Add("t", std::string(300, 'a' + i)));
   futures.push_back(Add("t", std::string(2'000, 'z')));
   futures.push_back(Add("t", "end"));
@@ -369,7 +369,7 @@ TEST_F(PublishQueueTest, FramesStayWithinTheBrokersLimit) {
 }
 
 TEST_F(PublishQueueTest, AChunkIsAboutAFrameSoLargeLoadsAreManyFrames) {
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   const std::string payload(10'000, 'x');
   for (int i = 0; i < 100; ++i) futures.push_back(Add("t", payload));
   const v1::PublishBatch batch = Take();
@@ -378,7 +378,7 @@ TEST_F(PublishQueueTest, AChunkIsAboutAFrameSoLargeLoadsAreManyFrames) {
 }
 
 TEST_F(PublishQueueTest, AtMost256BatchesAreUnsettled) {
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (size_t i = 0; i < PublishQueue::kBatchesInFlightMax; ++i) {
     futures.push_back(Add("t", "x"));
     ASSERT_EQ(Take().messages_size(), 1);
@@ -391,7 +391,7 @@ TEST_F(PublishQueueTest, AtMost256BatchesAreUnsettled) {
 
 TEST_F(PublishQueueTest, ExpiredBytesDoNotPileUpBehindALongDeadline) {
   auto keep = Add("t", std::string(100, 'k'));
-  std::vector<std::future<PublishOutcome>> futures;
+  std::vector<std::future<PublishResult>> futures;
   for (int round = 1; round <= 50; ++round) {
     for (int i = 0; i < 20; ++i) {
       futures.push_back(Add("t", std::string(100, 's'), {}, Instant(std::chrono::seconds(round))));

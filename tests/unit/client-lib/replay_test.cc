@@ -26,7 +26,7 @@ TEST(Replay, AStartGoesOutAsItIs) {
   const Start::Time time{std::chrono::microseconds(1'700'000'000'000'001)};
   EXPECT_EQ(asked(Start::AtTime(time)).time_unix_us(), 1'700'000'000'000'001);
   EXPECT_EQ(asked(Start::AtTime(time)).age_us(), 0u);
-  // The broker goes by its own clock; one of an older release by the time.
+  // The broker goes by its own clock.
   const v1::Start age = asked(Start::Age(std::chrono::hours(1)));
   EXPECT_GE(age.age_us(), 3'600'000'000u);
   EXPECT_GT(age.time_unix_us(), 0);
@@ -419,7 +419,7 @@ TEST(Replay, ParallelHandlersKeepPositionsByTopic) {
   ReplayLog log;
   harness.Connect();
   SubscribeOptions options = log.options(Start::Earliest());
-  options.parallel = 3;
+  options.concurrency = 3;
   const Subscription made = harness.core->Subscribe(Wildcard(">"), log.handler(), options);
   harness.Result(harness.LastSubscribe().id());
   held->RunAll();

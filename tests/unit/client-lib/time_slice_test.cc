@@ -92,7 +92,7 @@ TEST_F(SlowCallbacks, TheRestOfABatchIsDeclinedWhenTheSubscriptionEnds) {
 TEST_F(SlowCallbacks, PublishCallbacksGiveWayAndKeepTheirOrder) {
   for (const std::string name : {"a", "b", "c"}) {
     harness_.core->Publish("t", name, {},
-                           PublishCallback([this, name](const PublishOutcome&) { Slowly(name); }));
+                           PublishCallback([this, name](const PublishResult&) { Slowly(name); }));
   }
   harness_.transport().FinishWrites();
   harness_.AckThrough(3);

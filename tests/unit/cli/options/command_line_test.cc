@@ -200,8 +200,8 @@ TEST(CommandLine, SubOverflow) {
 
 TEST(CommandLine, Wait) {
   EXPECT_FALSE(CommandOf<WaitCommand>({"wait"}).subscribers.has_value());
-  EXPECT_TRUE(CommandOf<WaitCommand>({"wait", "--copies"}).copies);
-  EXPECT_NE(ErrorOf({"wait", "--copies", "--subscribers", "a=1"}), "");
+  EXPECT_TRUE(CommandOf<WaitCommand>({"wait", "--replicas"}).copies);
+  EXPECT_NE(ErrorOf({"wait", "--replicas", "--subscribers", "a=1"}), "");
   const auto wait = CommandOf<WaitCommand>({"wait", "--subscribers", "town.square=2"});
   EXPECT_EQ(wait.subscribers->topic, "town.square");
   EXPECT_EQ(wait.subscribers->count, 2u);
@@ -444,19 +444,14 @@ TEST(CommandLine, EveryCommandHasHelpWithAnExample) {
   ExpectHelpWithAnExample(belfry);
 }
 
-TEST(CommandLine, OlderSpellingsWorkAndAreNotShown) {
-  for (const char* flag : {"--replicas", "--copies"}) {
-    EXPECT_TRUE(CommandOf<WaitCommand>({"wait", flag}).copies) << flag;
-  }
-  for (const char* command : {"replicas", "copies"}) {
-    EXPECT_EQ(CommandOf<ClusterCopiesCommand>({"cluster", command, "5"}).copies, 5u) << command;
-  }
-  for (const char* flag : {"--max-attempts", "--tries"}) {
-    EXPECT_EQ(CommandOf<GroupCommand>({"group", "set", "g", flag, "7"}).settings.tries, 7u);
-  }
-  const std::string help = std::get<Exit>(Parse({"wait", "--help"})).out;
-  EXPECT_NE(help.find("  --replicas "), std::string::npos) << help;
-  EXPECT_EQ(help.find("--copies"), std::string::npos) << help;
+TEST(CommandLine, AFormerNameIsRefusedWithTheNewOne) {
+  const auto names = [](const std::vector<std::string>& words, std::string_view now) {
+    EXPECT_TRUE(ErrorOf(words).contains(now)) << ErrorOf(words);
+  };
+  names({"wait", "--copies"}, "use --replicas");
+  names({"cluster", "copies", "5"}, "use belfry cluster replicas");
+  names({"cluster", "confirm-format"}, "use belfry cluster replicas 3");
+  names({"group", "set", "g", "--tries", "7"}, "use --max-attempts");
 }
 
 TEST(CommandLine, Version) {

@@ -147,9 +147,9 @@ TEST(EventFormat, OnlyTwoStatesAreShown) {
   }
 }
 
-PublishOutcome Ok() {
-  PublishOutcome outcome;
-  outcome.kind = PublishOutcome::Kind::kOk;
+PublishResult Ok() {
+  PublishResult outcome;
+  outcome.kind = PublishResult::Kind::kOk;
   outcome.achieved = AckLevel::kAccepted;
   outcome.subscribers = 1;
   outcome.nodes = 1;
@@ -165,8 +165,8 @@ TEST(EventFormat, AnOutcomeThatIsOk) {
 }
 
 TEST(EventFormat, AnOutcomeNobodyWaitedForClaimsNothing) {
-  PublishOutcome outcome;
-  outcome.kind = PublishOutcome::Kind::kOk;
+  PublishResult outcome;
+  outcome.kind = PublishResult::Kind::kOk;
   outcome.achieved = AckLevel::kNone;
   EXPECT_EQ(OutcomeJson(outcome, 3),
             R"({"outcome":"ok","achieved":null,"epoch":null,"offset":null,"subscribers":null,)"
@@ -175,8 +175,8 @@ TEST(EventFormat, AnOutcomeNobodyWaitedForClaimsNothing) {
 }
 
 TEST(EventFormat, AnOutcomeThatIsNot) {
-  PublishOutcome outcome;
-  outcome.kind = PublishOutcome::Kind::kFailed;
+  PublishResult outcome;
+  outcome.kind = PublishResult::Kind::kFailed;
   outcome.error = {3, "the payload is too large", false, 0};
   EXPECT_EQ(OutcomeJson(outcome, std::nullopt),
             R"({"outcome":"failed","achieved":null,"epoch":null,"offset":null,"subscribers":null,)"
@@ -185,7 +185,7 @@ TEST(EventFormat, AnOutcomeThatIsNot) {
             "not published: the payload is too large; correct the message");
   outcome.error = {Error::kStoreFull, "the disk is full", true, 0};
   EXPECT_EQ(OutcomeProblem(outcome), "not published: the disk is full; publish it again later");
-  outcome.kind = PublishOutcome::Kind::kUnknown;
+  outcome.kind = PublishResult::Kind::kUnknown;
   EXPECT_EQ(OutcomeText(outcome), "unknown");
   EXPECT_NE(OutcomeProblem(outcome).find("may or may not have been published"), std::string::npos);
 }

@@ -10,8 +10,8 @@
 namespace belfry::cli {
 namespace {
 
-PublishOutcome Outcome(PublishOutcome::Kind kind, std::string text) {
-  PublishOutcome outcome;
+PublishResult Outcome(PublishResult::Kind kind, std::string text) {
+  PublishResult outcome;
   outcome.kind = kind;
   outcome.error.text = std::move(text);
   return outcome;
@@ -19,7 +19,7 @@ PublishOutcome Outcome(PublishOutcome::Kind kind, std::string text) {
 
 TEST(PubSummary, AllOk) {
   PubSummary summary;
-  for (int i = 0; i < 3; ++i) summary.Add(Outcome(PublishOutcome::Kind::kOk, ""));
+  for (int i = 0; i < 3; ++i) summary.Add(Outcome(PublishResult::Kind::kOk, ""));
   EXPECT_TRUE(summary.all_ok());
   EXPECT_EQ(SummaryProblem(summary), "");
   EXPECT_EQ(SummaryJson(summary),
@@ -29,10 +29,10 @@ TEST(PubSummary, AllOk) {
 }
 
 TEST(PubSummary, WhatWasAchievedIsToldOnlyIfItIsTheSameForAll) {
-  using Kind = PublishOutcome::Kind;
-  PublishOutcome accepted = Outcome(Kind::kOk, "");
+  using Kind = PublishResult::Kind;
+  PublishResult accepted = Outcome(Kind::kOk, "");
   accepted.achieved = AckLevel::kAccepted;
-  PublishOutcome stored = accepted;
+  PublishResult stored = accepted;
   stored.achieved = AckLevel::kStored;
   for (const auto& [others, told] :
        {std::pair(accepted, R"("achieved":"accepted",)"), std::pair(stored, R"("achieved":null,)"),
@@ -47,9 +47,9 @@ TEST(PubSummary, WhatWasAchievedIsToldOnlyIfItIsTheSameForAll) {
 
 TEST(PubSummary, TellsTheFirstProblemAndTheLeastCertainOutcome) {
   PubSummary summary;
-  summary.Add(Outcome(PublishOutcome::Kind::kOk, ""));
-  summary.Add(Outcome(PublishOutcome::Kind::kFailed, "too large"));
-  summary.Add(Outcome(PublishOutcome::Kind::kUnknown, "broken"));
+  summary.Add(Outcome(PublishResult::Kind::kOk, ""));
+  summary.Add(Outcome(PublishResult::Kind::kFailed, "too large"));
+  summary.Add(Outcome(PublishResult::Kind::kUnknown, "broken"));
   EXPECT_FALSE(summary.all_ok());
   EXPECT_EQ(SummaryJson(summary),
             R"({"outcome":"unknown","achieved":null,"epoch":null,"offset":null,"subscribers":null,)"
@@ -62,8 +62,8 @@ TEST(PubSummary, TellsTheFirstProblemAndTheLeastCertainOutcome) {
 
 TEST(PubSummary, WhatFailedForCertainIsNotCalledUncertain) {
   PubSummary summary;
-  summary.Add(Outcome(PublishOutcome::Kind::kOk, ""));
-  summary.Add(Outcome(PublishOutcome::Kind::kFailed, "too large"));
+  summary.Add(Outcome(PublishResult::Kind::kOk, ""));
+  summary.Add(Outcome(PublishResult::Kind::kFailed, "too large"));
   EXPECT_EQ(SummaryProblem(summary),
             "1 of 2 messages were not published, first error: too large; correct the message");
 }

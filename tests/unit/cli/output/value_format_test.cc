@@ -8,17 +8,17 @@
 namespace belfry::cli {
 namespace {
 
-AddOutcome Ok(uint64_t offset) {
-  AddOutcome outcome;
-  outcome.kind = PublishOutcome::Kind::kOk;
+AddResult Ok(uint64_t offset) {
+  AddResult outcome;
+  outcome.kind = PublishResult::Kind::kOk;
   outcome.achieved = AckLevel::kStored;
   outcome.position = Position{0x7f, offset};
   return outcome;
 }
 
-AddOutcome Failed(uint32_t code) {
-  AddOutcome outcome;
-  outcome.kind = PublishOutcome::Kind::kFailed;
+AddResult Failed(uint32_t code) {
+  AddResult outcome;
+  outcome.kind = PublishResult::Kind::kFailed;
   outcome.error = Error{code, "why", false, 0};
   return outcome;
 }
@@ -34,7 +34,7 @@ TEST(ValueFormat, PrintsAnEntryOnOneLineWithOneId) {
 }
 
 TEST(ValueFormat, PrintsTheIdOrTheSumOfAWrite) {
-  AddOutcome outcome = Ok(3);
+  AddResult outcome = Ok(3);
   EXPECT_EQ(ChangeText(outcome), "ok: stored, id 7f-3");
   EXPECT_NE(ChangeJson(outcome).find(R"("code":null,"id":"7f-3","sum":null})"), std::string::npos);
   outcome.sum = -5;
@@ -52,7 +52,7 @@ TEST(ValueFormat, ErrorsNameTheFix) {
   EXPECT_EQ(ChangeProblem(put, Failed(Error::kNoReplay)),
             "rooms.1 has no key-value store; enable it with belfry topic set rooms.1 --replay disk "
             "--keys 1000");
-  AddOutcome taken = Failed(Error::kConditionFailed);
+  AddResult taken = Failed(Error::kConditionFailed);
   EXPECT_EQ(ChangeProblem(put, taken),
             "not changed: key topic no longer exists; omit --if to create it");
   taken.position = Position{0x7f, 3};
