@@ -87,7 +87,7 @@ void ApplyGroups(const Groups& groups, Permission& permission, Verdict& verdict)
                 "no subscription of it matches, but it may work in a consumer group that has too "
                 "many workers to list",
                 "check the client's log");
-  } else if (has_only_own) {
+  } else if (verdict.nearest().empty() && verdict.session().subscriptions() != 0) {
     verdict.add_notes("if it is a worker, compare its group's filter in belfry groups");
   }
 }

@@ -34,7 +34,6 @@ struct AppState {
   std::atomic<uint64_t> webhook_events_lost{0};
   AddressLimits addresses;
 };
-};
 
 // One webhook URL of an app.
 struct WebhookTarget {

@@ -246,7 +246,7 @@ void RemoteLog::Locate(Ref<const ReplayTopic> topic, core::Landmark landmark,
 
 Ref<const ReplayTopic> RemoteLog::HandleOf(const peer::v1::LogListing::Log& log) {
   auto handle = Ref<const ReplayTopic>::Adopt(new ReplayTopic(
-      *this, log.topic(), log.epoch(), log.store(), told ? log.begin() : log.floor()));
+      *this, log.topic(), log.epoch(), log.store(), log.begin()));
   handle->SetMoved({log.moved().store(), log.moved().end(), log.moved().commit()});
   std::vector<core::PastEpoch> past;
   for (const auto& earlier : log.past()) past.push_back({earlier.epoch(), earlier.end()});

@@ -272,6 +272,7 @@ void SharedLogs::ListFormerStores(const Filter& topic, const Query& query,
 
 void SharedLogs::ListOneEverywhere(const Filter& topic, const Query& query,
                                    const std::function<void(Listing)>& done) const {
+  const bool in_memory = own_.Find(topic.text).in_memory;
   const auto join = [done](Listing own, const Listing& others) {
     for (const core::StorePosition& store : others.committed) {
       if (!core::SequenceOf(own.committed, store.store)) own.committed.push_back(store);

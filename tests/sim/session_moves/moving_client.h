@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A client process with a library of release 0.5, and its connection. After GoAway it says Goodbye,
+// A client process with a library, and its connection. After GoAway it says Goodbye,
 // dials the first target, sends its token and frame count, and subscribes again; it drops the
 // messages of subscriptions that are not confirmed. At the broker's end, the connection does what
 // frontend/grpc/session_stream.cc does.
