@@ -173,7 +173,7 @@ void SharedTopics::Stop() {
 
 uint64_t SharedTopics::logs_digest() const {
   const std::vector<std::string> homes = settings_->homes();
-  // Earlier releases store topics only with cluster.nodes, and admit nodes that store none.
+  // A cluster that stores no topics admits any node.
   if (homes.empty() || (options_.nodes.empty() && !options_.topics.any_replay())) return 0;
   const uint64_t of_nodes = Fnv1a(fmt::format("{}", fmt::join(homes, "\n"))) | 1;
   return of_nodes << 32 | static_cast<uint32_t>(settings_->rules_digest());

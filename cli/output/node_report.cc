@@ -112,11 +112,12 @@ std::string NodeText(const v1::NodeStatus& node, const std::string& server, cons
       fmt::format("node          {} at {}, version {}\n", style.Bold(TerminalText(node.node_id())),
                   TerminalText(server), TerminalText(node.version()));
   if (!node.cluster_id().empty()) {
-    const std::string up = fmt::format("{} of {} nodes up", node.cluster_nodes_up(), node.cluster_nodes());
+    const uint32_t nodes = node.cluster_nodes();
+    const std::string up = fmt::format("{} of {} nodes up", node.cluster_nodes_up(), nodes);
     text += fmt::format("cluster       {}, {}\n", TerminalText(node.cluster_id()),
-                        node.cluster_nodes() == 1               ? "single node"
-                        : node.cluster_nodes_up() == node.cluster_nodes() ? up
-                                                       : style.Red(up));
+                        nodes == 1                         ? "single node"
+                        : node.cluster_nodes_up() == nodes ? up
+                                                           : style.Red(up));
   }
   text += fmt::format("state         {}, up {}\n",
                       node.ready() ? style.Green("ready") : style.Red("not ready"),

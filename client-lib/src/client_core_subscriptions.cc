@@ -87,7 +87,9 @@ std::shared_ptr<LocalSubscription> ClientCore::AddSubscription(Error wrong, cons
                                    LocalSubscription::Calls calls) {
   const NoCancellation no_cancellation;
   runner_->OnUse();
-  if (!options.start && (options.keys || options.on_caught_up)) options.start = belfry::Start::Now();
+  if (!options.start && (options.keys || options.on_caught_up)) {
+    options.start = belfry::Start::Now();
+  }
   if (!options.on_refused) {
     options.on_refused = [core = weak_from_this(), text = filter.text](const Error& why) {
       if (const auto alive = core.lock()) alive->TellRefusal("the subscription to " + text, why);
@@ -152,7 +154,8 @@ Subscription ClientCore::Follow(TopicFilter filter, const std::shared_ptr<Mirror
 Subscription ClientCore::Serve(TopicFilter filter, Server server, SubscribeOptions options) {
   LocalSubscription::Calls calls;
   calls.decline = std::move(server.decline);
-  return Subscribe(std::move(filter), std::move(server.answer), std::move(options), std::move(calls));
+  return Subscribe(std::move(filter), std::move(server.answer), std::move(options),
+                   std::move(calls));
 }
 
 void ClientCore::EndSubscription(const std::shared_ptr<LocalSubscription>& local) {

@@ -92,7 +92,7 @@ class ReplayCatalog {
     std::optional<Coverage> coverage{};
     // What may be missing and has no log in `topics`, as of after the logs were looked for.
     std::vector<Forgotten> forgotten{};
-    // Those of the stores that keep matching topics by the settings. Older nodes name none.
+    // Those of the stores that keep matching topics by the settings.
     std::vector<uint64_t> serving{};
     // Of a page: logs whose topics come after this one may be missing. Empty: the page is the last.
     std::string page_through{};

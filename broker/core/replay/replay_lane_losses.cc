@@ -178,7 +178,7 @@ void ReplayLane::TellGone(const std::string& topic) {
   begins_with_gap_ = begins_with_gap_ || !resolved_;
   const Position& next = found->second.next;
   if (!Mutated(Mutant::kGoneLogUntold)) PushItem(Gap::OfReset(topic, next.epoch, next.offset));
-  // Older clients know no TopicAttached without a position.
+  // Only these readers know a TopicAttached without a position.
   if (!start_.values && !start_.checkpoints) return;
   PushItem(TopicAttached{.topic = topic, .verdict = Verdict::kReset, .values_sent = start_.values});
   resume_at_.erase(found);

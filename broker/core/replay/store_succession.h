@@ -32,7 +32,7 @@ inline bool ShowsReplacedStore(const ReplayCatalog::Listing& listing,
   return std::ranges::any_of(listing.serving, [&](uint64_t store) {
     const bool is_new = !SequenceOf(checkpoint, store);
     if (!IsMemoryStore(store)) return lacks_disk && is_new;
-    // The in-memory stores of 0.4 have no tag, and look like disks.
+    // In positions that 0.4 saved, in-memory stores have no tag, and look like disks.
     if (is_new || expected == ExpectedStores::kAll) return lacks_memory || lacks_disk;
     return lacks_memory && expected == ExpectedStores::kAllMemory;
   });

@@ -250,7 +250,7 @@ void TopicList::Write() {
     } else {
       ended_ = true;
       if (lacks_logs_ && others_.missing.empty()) {
-        // Older clients know the final message by its missing nodes.
+        // Clients know the final message by its missing nodes.
         v1::MissingNode& shards = others_.missing.emplace_back();
         shards.set_reason("some shards have no leader");
       }

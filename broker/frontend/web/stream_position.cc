@@ -249,7 +249,7 @@ const StreamIdWriter::Head& StreamPosition::HeadOf(bool covers_all) {
       [](const DefaultStart& rest) -> const auto& { return rest.as_of; });
   if (head.rest.kind == Kind::kTime) head.rest.FallBackToTime();
   ResetUnknown(head.rest.swept.as_of, of_patterns, SweptCommits);
-  // While all positions fit, they say more than a sweep, and older nodes can read the id.
+  // While all positions fit, they say more than a sweep.
   if (!covers_all || head.rest.swept.below == kAllTopics) head.rest.swept = {};
   return head;
 }

@@ -61,7 +61,7 @@ class RaftHost : private MultiRaft::Owner, private SnapshotTransfer::Owner {
     // The shard's storage nodes that are unavailable, not yet voters, or lagging.
     std::vector<std::string> lacking{};
     std::vector<MemberId> members{};
-    // The log index at which `members` is valid. Zero if the leader runs an older release.
+    // The log index at which `members` is valid.
     LogIndex as_of = 0;
 
     bool operator==(const LeaderView&) const = default;

@@ -357,7 +357,7 @@ bool SharedSettings::Take(const peer::v1::SharedSettings& others) {
     const std::string keeps_one_copy = joins ? rules_->node_id() : "";
     rules_ = others.rules();
     if (!keeps_one_copy.empty() && assumes_new_cluster()) KeepSingleReplica(keeps_one_copy);
-    // An older release does not send the homes.
+    // Rules that a release up to 0.2 stored have no homes.
     if (rules_->homes().empty()) SetHomes(known);
   }
   for (const SharedSetting& setting : others.settings()) {
@@ -402,7 +402,7 @@ uint64_t SharedSettings::digest() const {
   if (has_partial()) {
     changes += std::to_string(hashes_);
   } else {
-    // Older releases compute the digest this way.
+    // Nodes of 0.6 compute the digest this way too.
     settings_.ForEach(
         "", [&](const std::string&, const SharedSetting& one) { changes += VersionText(one); });
   }

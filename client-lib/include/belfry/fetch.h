@@ -41,7 +41,7 @@ struct FetchOptions {
   // Only messages before this position. With Start::LastMatching, this pages backwards.
   std::optional<Position> before{};
   // Gets each gap, in order with the messages. An asynchronous fetch calls it just before its
-  // callback, on the same thread; with a future, on a thread of the library, where it must not block.
+  // callback, on the same thread. With a future, that is a thread of the library: do not block.
   FetchGapVisitor on_gap{};
 };
 
