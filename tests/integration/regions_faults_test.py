@@ -138,7 +138,7 @@ class WorldCase(CommandCase):
         with here.acquire("state.leases", "mayor") as first:
             self.assertIsNone(there.try_acquire("state.leases", "mayor", timeout=PATIENCE))
         with there.acquire("state.leases", "mayor", timeout=PATIENCE) as second:
-            self.assertGreater(second.number, first.number)
+            self.assertGreater(second.fencing_token, first.fencing_token)
 
     def check_groups(self, here, there):
         done = []
@@ -236,7 +236,7 @@ class W3(WorldCase):
             far.publish("log.far", "refused", ack="stored")
         successor = near.acquire("state.leases", "mayor", timeout=2 * PATIENCE)
         self.assertFalse(lease.held)
-        self.assertGreater(successor.number, lease.number)
+        self.assertGreater(successor.fencing_token, lease.fencing_token)
         eventually("the member is removed", lambda: len(lobby) == 0)
         eventually("the near worker does all jobs", lambda: len(done) == JOBS)
         eventually("nobody is there", lambda: answer() == "NOBODY_THERE")

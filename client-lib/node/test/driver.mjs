@@ -122,7 +122,7 @@ const calls = {
   join: ({ of, topic, key, payload, leave_after, serves }) =>
     open(of, client.join(topic, key, payload, { leaveAfter: leave_after, onRequest: serves && answer })),
   joined: ({ of }) => opened.get(of).then(() => print('joined', of)),
-  acquire: ({ of, topic, key, leave_after }) => open(of, client.acquire(topic, key, { leaveAfter: leave_after }), ({ number, signal }) => {
+  acquire: ({ of, topic, key, leave_after }) => open(of, client.acquire(topic, key, { leaveAfter: leave_after }), ({ fencingToken: number, signal }) => {
     print('held', of, { number });
     signal.addEventListener('abort', () => signal.reason.code === 'LEASE_LOST' && print('lost', of));
   }),

@@ -100,7 +100,7 @@ async def test_a_lease_has_one_holder_at_a_time(stage, broker):
             assert await client.try_acquire("state.jobs", "j") is None
             assert (await client.get("state.jobs", "j")).text() == client.name
             assert holders == [lease] and lease.held
-            numbers.append(holders.pop().number)
+            numbers.append(holders.pop().fencing_token)
         assert not lease.held and (await lease.wait_ended()).code == "CLIENT_CLOSED"
     await asyncio.gather(*map(hold, clients * 3))
     assert numbers == sorted(set(numbers)) and len(numbers) == 6

@@ -48,7 +48,7 @@ async def test_the_next_waiter_takes_the_lease_if_the_first_has_left(stage, brok
     first.cancel()
     await asyncio.wait([first])
     await lease.release()
-    assert (await second).fencing_token > lease.number
+    assert (await second).fencing_token > lease.fencing_token
 
 
 @pytest.mark.parametrize("end", [belfry.Complete("a", belfry.Position("1", 5)), belfry.Complete("a", None),
