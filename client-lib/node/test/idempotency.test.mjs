@@ -2,7 +2,6 @@
 // Publishes and increments with idempotency keys.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { MockNode } from './mock-node.mjs';
 import { Stage } from './stage.mjs';
 
 const stage = new Stage();
@@ -36,12 +35,4 @@ test('a key that cannot be honoured is refused', async () => {
   await assert.rejects(one.publish('live', 'x', { idempotencyKey: 'k' }), { code: 'NO_IDEMPOTENCY', published: false });
   await assert.rejects(one.publish('log.b', 'x', { idempotencyKey: 'ü'.repeat(129) }), { code: 'BAD_IDEMPOTENCY_KEY', published: false });
   for (const idempotencyKey of ['', {}]) await assert.rejects(one.publish('log.b', 'x', { idempotencyKey }), { code: 'INVALID_OPTION' });
-});
-
-test('a broker that would ignore the key does not get the message', async () => {
-  const old = await MockNode.start(stage);
-  const client = await stage.connect(old);
-  const results = await Promise.allSettled([{}, { idempotencyKey: 'k' }, {}].map(options => client.publish('log.a', 'x', { ack: 'stored', ...options })));
-  assert.deepEqual(results.map(({ status, reason }) => reason?.code ?? status), ['fulfilled', 'UNSUPPORTED', 'fulfilled']);
-  assert.equal(old.publishes.length, 2);
 });

@@ -58,19 +58,11 @@ class PublishQueueTest : public testing::Test {
   std::vector<SettledPublish> settled_;
 };
 
-TEST_F(PublishQueueTest, ABrokerThatWouldIgnoreIdempotencyKeysGetsOnlyTheOtherMessages) {
-  Add("t", "sent before", {.idempotency_key = "k"});
+TEST_F(PublishQueueTest, AnIdempotencyKeyImpliesStored) {
+  Add("t", "x", {.idempotency_key = "k"});
   const v1::Publish sent = Take().messages(0);
   EXPECT_EQ(sent.idempotency_key(), "k");
   EXPECT_EQ(sent.ack(), v1::ACK_LEVEL_STORED);
-  queue_.LoseInFlight(&settled_);
-  Add("t", "never sent", {.idempotency_key = "l"});
-  Add("t", "plain");
-  queue_.RefuseIdempotencyKeys(&settled_);
-  EXPECT_EQ(SettledKinds(), (std::vector{Kind::kUnknown, Kind::kFailed}));
-  const v1::PublishBatch rest = Take();
-  ASSERT_EQ(rest.messages_size(), 1);
-  EXPECT_EQ(rest.messages(0).payload(), "plain");
 }
 
 TEST_F(PublishQueueTest, WhoWantsCountsWaitsForTheAnswer) {

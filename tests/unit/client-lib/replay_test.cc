@@ -316,8 +316,8 @@ TEST(Replay, KeysThatChangeWhileTheLaneIsGivenUpCountWhenThereIsRoom) {
   harness.Connect();
   SubscribeOptions options = log.options(Start::Earliest());
   options.queue_messages_max = 2;
-  Subscription made = harness.core->Subscribe(Literal("a"), log.handler(), options,
-                                              std::vector<std::string>{""});
+  options.keys = std::vector<std::string>{""};
+  Subscription made = harness.core->Subscribe(Literal("a"), log.handler(), options);
   harness.Result(harness.LastSubscribe().id());
   held->RunAll();
   harness.Replay("a", 0, 5);

@@ -41,7 +41,7 @@ class SlowCallbacks : public testing::Test {
     Subscription made = harness_.core->Subscribe(
         Literal("a"),
         [this](const Message& message) { Slowly(std::to_string(message.position()->offset)); },
-        options, {}, std::move(calls));
+        options, std::move(calls));
     harness_.Result(harness_.LastSubscribe().id());
     harness_.Attach("a", 0);
     held_->RunAll();
