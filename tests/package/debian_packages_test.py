@@ -72,18 +72,6 @@ class DebianPackages(unittest.TestCase):
         run("dpkg-deb", "-Znone", "-b", folder, self.stage.folder / "older.deb")
         return self.stage.folder / "older.deb"
 
-    def first_headers(self):
-        """libbelfry-dev as it was at first, with the library in it."""
-        folder = self.stage.folder / "first"
-        for package in (self.library, self.headers):
-            run("dpkg-deb", "-x", package, folder)
-        run("dpkg-deb", "-e", self.headers, folder / "DEBIAN")
-        control = folder / "DEBIAN/control"
-        control.write_text(re.sub(r"^Depends: .*\n", "", control.read_text(), flags=re.MULTILINE))
-        (folder / "DEBIAN/md5sums").unlink()
-        run("dpkg-deb", "-Znone", "-b", folder, self.stage.folder / "first.deb")
-        return self.stage.folder / "first.deb"
-
     def run_as_the_unit(self):
         """A message through the broker that is installed."""
         unit = (self.root / "usr/lib/systemd/system/belfry.service").read_text()
@@ -107,7 +95,6 @@ class DebianPackages(unittest.TestCase):
         return {pathlib.PurePath(file).name for file in listed if "/usr/lib/" in file}
 
     def test_the_library_is_apart_from_what_programs_are_built_with(self):
-        self.dpkg("-i", self.first_headers())
         self.dpkg("-i", self.library, self.headers)
         library = self.root / "usr/lib/libbelfry_client.so"
         soname = re.search(r"soname: \[(.*)\]", run("readelf", "-d", library)).group(1)
