@@ -119,7 +119,7 @@ class GroupAtWork {
   }
   // A worker's inventories can overtake a delivery, which the group then takes for lost.
   uint64_t TakenBackAsUnreported() {
-    const std::string log = town_.broker(0).process().log();
+    const std::string log = town_.broker(0).log();
     const std::regex line(R"(their worker has not reported.*messages=(\d+))");
     uint64_t count = 0;
     for (std::sregex_iterator at(log.begin(), log.end(), line), end; at != end; ++at) {

@@ -80,7 +80,7 @@ belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_sm
 foreach(test metrics shows stopped_reader)
   belfry_script_test(${test} tests/integration/${test}_test.sh)
 endforeach()
-belfry_script_test(test_failures /usr/bin/python3 tools/test_failures_test.py)
+belfry_script_test(second_try /usr/bin/python3 tests/systems/second_try_test.py)
 belfry_script_test(npm_manifest /usr/bin/python3 tests/package/npm_manifest_test.py)
 belfry_script_test(deploy_postinst /usr/bin/python3 tests/deploy/postinst_test.py ByStatus)
 belfry_script_test(tour tools/run_tour.py --once)

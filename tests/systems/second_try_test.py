@@ -10,10 +10,11 @@ import tempfile
 import unittest
 from unittest import mock
 
-import test_run
-from test_failures import may_run_again
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tools"))
+import test_run  # noqa: E402
+from test_failures import may_run_again  # noqa: E402
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
 PYTHON = f"""
 import sys, unittest
 sys.path.append("{ROOT}/tests/integration")
