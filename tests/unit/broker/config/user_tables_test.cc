@@ -126,7 +126,7 @@ TEST(UserTables, ErrorsNameTheLineAndTheCure) {
                   "certificate = \"x\"\n"),
       AllOf(StartsWith("belfry.toml:4:"), HasSubstr("certificate = \"x\" already appears")));
   EXPECT_THAT(
-      UserErrorOf("[[users]]\nname = \"a\"\ngroups = [\"b\"]\n"),
+      UserErrorOf("[[users]]\nname = \"a\"\nroles = [\"b\"]\n"),
       AllOf(StartsWith("belfry.toml:1:"), HasSubstr("has the role \"b\", which is not defined")));
   EXPECT_THAT(UserErrorOf("[[users]]\nname = \"a\"\npublish = [\"rooms.#\"]\n"),
               AllOf(StartsWith("belfry.toml:3: users.publish"), HasSubstr("\"rooms.>\"")));
