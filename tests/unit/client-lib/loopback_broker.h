@@ -73,6 +73,7 @@ class LoopbackTransport final : public Transport {
     if (frame.has_hello()) {
       answer.mutable_welcome()->set_resume_token("0123456789abcdef");
       answer.mutable_welcome()->set_heartbeat_ms(1000);
+      answer.mutable_welcome()->set_idempotency_keys(true);
     } else if (frame.has_subscribe()) {
       subscribed_ = true;
       for (const v1::Subscribe& subscribe : frame.subscribe().subscriptions()) {
