@@ -59,7 +59,8 @@ class PublishAndWait : public testing::Test {
       auto type = wire::WireType::kBytes;
       std::string_view body;
       ASSERT_TRUE(reader.ReadTag(&kind, &type) && reader.ReadBytes(&body));
-      if (kind == 1) return Write(call, Field(1, "\x08\x01"));
+      // A Welcome with `version` and `idempotency_keys`.
+      if (kind == 1) return Write(call, Field(1, "\x08\x01\x80\x01\x01"));
       if (kind == 8 || body.find("hang up") != body.npos) return call.Finish(Unavailable("gone"));
       if (kind != 4) return;
       if (body.find("say nothing") != body.npos) return void(++unanswered_);
