@@ -13,7 +13,6 @@ std::string CountNameOf(const App& app, std::string_view channel) {
   return fmt::format("{}{}{}{}", kSocketCountMark, app.id, channel.empty() ? "" : ".", channel);
 }
 
-// Empty: servers publish to no channel by this topic.
 }  // namespace
 
 void CountSocket(core::Broker& broker, const App& app, std::string_view channel, int32_t by) {

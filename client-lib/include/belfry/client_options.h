@@ -119,7 +119,6 @@ struct ClientOptions {
   // The longest pause between two attempts to connect.
   std::chrono::milliseconds reconnect_backoff_max = std::chrono::seconds(5);
 
-
   // The client's subscriptions count as no subscriber, in publish results or for requests. An
   // observer cannot make requests, join, hold leases or work in a group.
   bool observer = false;
