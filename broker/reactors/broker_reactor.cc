@@ -55,7 +55,7 @@ void BrokerReactor::OnTurnEnd() {
 
 bool BrokerReactor::WriteOut() {
   reactor_.TransmitNow();
-  if (!reactor_.accounts().paused()) return true;
+  if (reactor_.accounts().paused() != reactor::Accounts::Paused::kAll) return true;
   reactor_.RequestTurn();
   return false;
 }

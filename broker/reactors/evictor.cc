@@ -13,10 +13,12 @@ namespace {
 
 using core::MemoryLevel;
 using reactor::Accounts;
+using Paused = Accounts::Paused;
 
 // Until memory is very short, a connection that is making progress is spared.
 constexpr Duration kStalledAfter = std::chrono::seconds(1);
-// A reactor that is busy for longer does not keep the others from reading.
+// A reactor that is busy for longer does not keep the others from serving their small accounts.
+// Large ones wait for it: nobody observes the budget meanwhile, and uploads would fill the node.
 constexpr Duration kPauseMax = std::chrono::milliseconds(100);
 // Of the limit: what a round frees beyond the excess, so that the next one is not due at once.
 constexpr size_t kMarginShare = 32;
@@ -86,7 +88,7 @@ bool Evictor::Run() {
   // shedding.
   const bool is_urgent = level >= MemoryLevel::kRefuseSubscribers;
   const bool has_evicted = EvictConnections(is_urgent) || (is_urgent && EvictSessions());
-  Pause(false);
+  Pause(Paused::kNone);
   return has_evicted;
 }
 
@@ -169,7 +171,7 @@ bool Evictor::Round(std::vector<Claim> claims,
 
 void Evictor::OnEach(const Work& work) {
   // Also those that an earlier step has let go on, which would otherwise grow until the round ends.
-  Pause(true);
+  Pause(Paused::kAll);
   std::vector<std::future<void>> results;
   for (size_t index = 0; index < reactors_.size(); ++index) {
     const auto done = std::make_shared<std::promise<void>>();
@@ -183,13 +185,13 @@ void Evictor::OnEach(const Work& work) {
     if (result.wait_for(kPauseMax) == std::future_status::ready) continue;
     for (size_t index = 0; index < results.size(); ++index) {
       const bool is_done = results[index].wait_for(Duration(0)) == std::future_status::ready;
-      if (is_done) reactors_[index]->reactor().accounts().Pause(false);
+      if (is_done) reactors_[index]->reactor().accounts().Pause(Paused::kLarge);
     }
     result.wait();
   }
 }
 
-void Evictor::Pause(bool paused) {
+void Evictor::Pause(Paused paused) {
   for (BrokerReactor* const reactor : reactors_) reactor->reactor().accounts().Pause(paused);
 }
 

@@ -66,7 +66,7 @@ class Evictor {
              const std::function<void(BrokerReactor&, size_t quota)>& evict);
   // Runs `work` on all reactors at once, and waits for them.
   void OnEach(const Work& work);
-  void Pause(bool paused);
+  void Pause(reactor::Accounts::Paused paused);
   void Announce(BrokerReactor& reactor, const Eviction& eviction);
 
   const core::MemoryBudget& budget_;

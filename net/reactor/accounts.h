@@ -66,15 +66,25 @@ class Accounts {
   static void Evict(std::vector<Holding> holdings, size_t bytes,
                     const std::function<void(const Holding&)>& announce);
 
-  // While paused, connections read nothing, so that they do not grow faster than they are evicted.
+  // Which connections read nothing, so that they do not grow faster than they are evicted.
+  enum class Paused : uint8_t {
+    kNone,
+    // Those that hold at least kSmallBytes.
+    kLarge,
+    kAll,
+  };
   // Thread-safe.
-  void Pause(bool paused) { paused_.store(paused, std::memory_order_relaxed); }
-  bool paused() const { return paused_.load(std::memory_order_relaxed); }
+  void Pause(Paused paused) { paused_.store(paused, std::memory_order_relaxed); }
+  Paused paused() const { return paused_.load(std::memory_order_relaxed); }
+  bool IsPaused(const Account& account) const {
+    const Paused now = paused();
+    return now != Paused::kNone && (now == Paused::kAll || account.held_bytes() >= kSmallBytes);
+  }
 
  private:
   std::vector<Account*> accounts_;
   Instant surveyed_at_{};
-  std::atomic<bool> paused_{false};
+  std::atomic<Paused> paused_{Paused::kNone};
 };
 
 }  // namespace belfry::reactor

@@ -50,7 +50,7 @@ class ConnectionSeat final : public std::enable_shared_from_this<ConnectionSeat>
   void ReadNextTurn();
   // Returns true if the connection must not read now (Accounts::Pause). OnReadable follows.
   bool PostponesReading() {
-    if (!reactor_.accounts().paused() || account_ == nullptr) return false;
+    if (account_ == nullptr || !reactor_.accounts().IsPaused(*account_)) return false;
     ReadNextTurn();
     return true;
   }
