@@ -21,7 +21,7 @@ sys.path.append("{ROOT}/tests/integration")
 from processes import eventually
 class Cases(unittest.TestCase):
     def test_late(self): eventually("it is ready", lambda: False, 0)
-    def test_lost(self): eventually("no messages are lost", lambda: False, 0)
+    def test_lost(self): eventually("all jobs are handled", lambda: False, 0)
     def test_wrong(self): self.assertEqual([1, 1], [1, 2])
 if __name__ == "__main__": unittest.main()
 """
@@ -30,10 +30,11 @@ import assert from 'node:assert/strict';
 import {{ test }} from 'node:test';
 import {{ eventually }} from '{ROOT}/tests/integration/node/support.mjs';
 test('late', () => eventually('it is ready', () => false, 0));
-test('lost', () => eventually('all messages have arrived', () => false, 0));
+test('lost', () => eventually('ann has heard all', () => false, 0));
 test('wrong', () => assert.deepEqual([1, 1], [1, 2]));
 """
 LATE = "a_test.cc:7: Failure\nValue of: town.WaitUntilJoined()\n  Actual: false\nExpected: true\n"
+LOST = "a_test.cc:8: Failure\nValue of: WaitFor([&] { return done == kJobs; })\n  Actual: false\nExpected: true\n"
 WRONG = "a_test.cc:9: Failure\nExpected equality of these values:\n  group.Repeats()\n    Which is: 4297\n  0U\n"
 
 
@@ -64,13 +65,13 @@ class Output(unittest.TestCase):
 
     def test_googletest(self):
         self.assertTrue(may_run_again(LATE + LATE, False))
-        for output in WRONG, LATE + WRONG, LATE + "message 7 is lost\n", LATE + "==1==ERROR: AddressSanitizer":
+        for output in WRONG, LOST, LATE + WRONG, LATE + "terminate called after", LATE + "==1==ERROR: AddressSanitizer":
             self.assertFalse(may_run_again(output, False), output)
 
     def test_without_a_report(self):
         self.assertTrue(may_run_again("[ RUN      ] A.B\n", True))
         self.assertFalse(may_run_again("[ RUN      ] A.B\n", False), "a crash")
-        for output in WRONG, "test_a (A.test_a) ... FAIL\n", "✖ wrong (1ms)\n", "tests/test_a.py ..F.":
+        for output in WRONG, "test_a (A.test_a) ... FAIL\n", "✖ wrong (1ms)\n", "tests/test_a.py .sF.", "[ 75%]\n..F":
             self.assertFalse(may_run_again(output, True), output)
 
     def test_a_run_repeats_only_the_timeout(self):
