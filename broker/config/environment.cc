@@ -133,7 +133,7 @@ std::vector<std::string> UnknownVariables(std::span<const std::string> environme
   for (const std::string& entry : environment) {
     const std::string name = entry.substr(0, entry.find('='));
     const std::string meant = SettingsIn({&entry, 1}).empty() ? MeantVariable(name) : "";
-    if (meant.empty()) continue;
+    if (meant.empty() || !RefuseRenamedVariables({&entry, 1}).ok()) continue;
     warnings.push_back(
         fmt::format("the variable {} names no setting and is ignored; the nearest known one is {}",
                     name, meant));

@@ -92,6 +92,8 @@ TEST(UserTables, TheFormerNameOfRolesIsRefusedWithTheNewOne) {
   EXPECT_EQ(refusal_of("BELFRYD_USERS__2__GROUPS=a"),
             "BELFRYD_USERS__2__GROUPS is now called BELFRYD_USERS__2__ROLES");
   EXPECT_EQ(refusal_of("BELFRYD_USERS__2__ROLES=a"), "");
+  const std::string former = "BELFRYD_GROUPS__0__DENY_SUBSCRIBE=a";
+  EXPECT_TRUE(UnknownVariables({&former, 1}).empty()) << "it is refused, not ignored";
 }
 
 TEST(UserTables, AreReadAndPrinted) {
