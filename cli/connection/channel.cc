@@ -6,6 +6,7 @@
 
 #include "cli/connection/admin_problem.h"
 #include "cli/text/advice.h"
+#include "net/rpc/client_stream.h"
 
 namespace belfry::cli {
 namespace {
@@ -62,6 +63,14 @@ void Channel::SetLink(Link link, const Status& why) {
   changed_.notify_all();
 }
 
+void Channel::OnDraining() {
+  {
+    const MutexLock lock(mutex_);
+    is_retired_ = true;
+  }
+  SetLink(Link::kClosed, Unavailable("the server is shutting down"));
+}
+
 void Channel::Cancel() {
   const MutexLock lock(mutex_);
   cancelled_ = true;
@@ -75,6 +84,7 @@ Status Channel::Connect(Duration patience) {
       const MutexLock lock(mutex_);
       if (link_ != Link::kClosed) return;
       link_ = Link::kDialling;
+      is_retired_ = false;
     }
     connection_ = std::make_unique<rpc::ClientConnection>(
         reactor_, options_, static_cast<rpc::ClientConnection::Owner&>(*this));
@@ -128,17 +138,28 @@ std::optional<std::string> Channel::Next(Responses& responses, Instant deadline,
 Status Channel::Call(std::string_view path, const rpc::CallOptions& options,
                      const std::string& request, Duration patience,
                      const std::function<bool(std::string_view)>& take) {
+  // A node that is being drained retires its connections, even one that it has only just accepted.
+  constexpr int kAttemptsMax = 3;
+  for (int attempt = 1;; ++attempt) {
+    Status end = Try(path, options, request, patience, take);
+    if (attempt == kAttemptsMax || MessageOf(end) != rpc::kCallNotAccepted) return end;
+  }
+}
+
+Status Channel::Try(std::string_view path, const rpc::CallOptions& options,
+                    const std::string& request, Duration patience,
+                    const std::function<bool(std::string_view)>& take) {
   if (const MutexLock lock(mutex_); cancelled_) return Cancelled("interrupted");
   Instant deadline = std::chrono::steady_clock::now() + patience;
   const auto responses = std::make_shared<Responses>();
   // Try the existing connection without checking it first, because a GOAWAY may follow the check.
   if (!Open(path, options, request, responses)) {
-    if (Status connected = Connect(patience); !connected.ok()) {
+    const Status connected = Connect(patience);
+    if (!connected.ok() || !Open(path, options, request, responses)) {
+      if (const MutexLock lock(mutex_); is_retired_) return Unavailable(rpc::kCallNotAccepted);
+      if (connected.ok()) return Unavailable("the server closed the connection");
       if (connected.code() != StatusCode::kUnavailable) return connected;
       return Unavailable(ConnectFailure(MessageOf(connected), options_.tls_context != nullptr));
-    }
-    if (!Open(path, options, request, responses)) {
-      return Unavailable("the server closed the connection");
     }
   }
   Status end;

@@ -50,9 +50,12 @@ class Channel final : private rpc::ClientConnection::Owner {
   };
 
   void OnOpen() override { SetLink(Link::kOpen, Status()); }
-  void OnDraining() override { SetLink(Link::kClosed, Unavailable("the server is shutting down")); }
+  void OnDraining() override;
   void OnClosed(const Status& how) override { SetLink(Link::kClosed, Unavailable(MessageOf(how))); }
   void SetLink(Link link, const Status& why);
+  // One attempt of Call.
+  Status Try(std::string_view path, const rpc::CallOptions& options, const std::string& request,
+             Duration patience, const std::function<bool(std::string_view)>& take);
   // Sends the request. Returns false, and sends nothing, if no connection accepts calls.
   bool Open(std::string_view path, const rpc::CallOptions& options, const std::string& request,
             const std::shared_ptr<Responses>& responses);
@@ -69,6 +72,8 @@ class Channel final : private rpc::ClientConnection::Owner {
   Condition changed_;
   Link link_ BELFRY_GUARDED_BY(mutex_) = Link::kClosed;
   Status why_closed_ BELFRY_GUARDED_BY(mutex_);
+  // The server has sent a GOAWAY on the latest connection.
+  bool is_retired_ BELFRY_GUARDED_BY(mutex_) = false;
   bool cancelled_ BELFRY_GUARDED_BY(mutex_) = false;
 };
 

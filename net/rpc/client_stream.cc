@@ -91,9 +91,7 @@ void ClientStream::OnWireClosed(uint32_t error_code) {
   if (ended_ || peer_ended_) return Queue();
   const std::string_view name = nghttp2_http2_strerror(error_code);
   if (reset_) return End(Internal(fmt::format("the answer does not keep to HTTP/2 ({})", name)));
-  if (error_code == NGHTTP2_REFUSED_STREAM) {
-    return End(Unavailable("the server did not accept the call; it is safe to retry"));
-  }
+  if (error_code == NGHTTP2_REFUSED_STREAM) return End(Unavailable(kCallNotAccepted));
   End(MakeStatus(CodeOfReset(error_code), fmt::format("the server reset the call ({})", name)));
 }
 

@@ -13,6 +13,9 @@
 
 namespace belfry::rpc {
 
+// The text of UNAVAILABLE for a call that the server has not begun to process.
+inline constexpr char kCallNotAccepted[] = "the server did not accept the call; it is safe to retry";
+
 class ClientStream final : public CallStream {
  public:
   ClientStream(Http2Session& session, std::string_view path, const CallOptions& options);

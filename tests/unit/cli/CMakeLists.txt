@@ -15,5 +15,5 @@ belfry_test(idle_executor_test
   LABELS unit)
 belfry_test(cli_channel_test
   THREADS connection/channel_test.cc
-  DEPS belfry_cli_channel belfry_client_core
+  DEPS belfry_cli_channel belfry_client_core belfry_test_support
   LABELS unit)

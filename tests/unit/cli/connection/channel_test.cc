@@ -6,7 +6,9 @@
 
 #include <chrono>
 #include <optional>
+#include <string>
 
+#include "tests/support/raw_listener.h"
 #include "tests/unit/net/rpc/running_server.h"
 
 namespace belfry::cli {
@@ -43,6 +45,25 @@ TEST_F(ChannelTest, ACallThatRacesWithAGoawayReconnects) {
     ASSERT_EQ(status.code(), StatusCode::kUnimplemented) << MessageOf(status);
     server_.server().RetireConnections();
     server_.On(0, [] {});
+  }
+}
+
+TEST_F(ChannelTest, ACallWhoseNewConnectionIsRetiredAtOnceReconnects) {
+  // SETTINGS, and a GOAWAY that accepts no stream.
+  using namespace std::string_literals;
+  const test::RawListener retiring(
+      {.bytes = "\0\0\0\4\0\0\0\0\0\0\0\x08\7\0\0\0\0\0"s + std::string(8, '\0')});
+  channel_.emplace(reactor_,
+                   rpc::ClientOptions{.address = fmt::format("127.0.0.1:{}", retiring.port())});
+  EXPECT_EQ(Call().code(), StatusCode::kUnavailable);
+  EXPECT_EQ(retiring.accepted(), 3U);
+}
+
+TEST_F(ChannelTest, ACallThatAGoawayOvertakesIsSentAgain) {
+  for (int round = 0; round < 1000; ++round) {
+    server_.server().RetireConnections();
+    const Status status = Call();
+    ASSERT_EQ(status.code(), StatusCode::kUnimplemented) << MessageOf(status);
   }
 }
 
