@@ -103,6 +103,7 @@ const web = (site, path, options) => fetch(`http://${HOST}:${site.nodes[0].ports
 
 /** Reads a response up to its end, or until it has this size. Returns the bytes read. */
 async function sizeOf(response, enough = Infinity) {
+  if (!response.ok) assert.fail(`status ${response.status}: ${await response.text()}`);
   let bytes = 0;
   for await (const part of response.body) if ((bytes += part.length) > enough) break;
   return bytes;
@@ -272,6 +273,11 @@ export function testPressure(name) {
     const site = new Site();
     t.after(() => site.end());
     await site.begin(options);
-    t.diagnostic(await site.endure(pressure));
+    try {
+      t.diagnostic(await site.endure(pressure));
+    } catch (error) {
+      t.diagnostic(site.warnings());
+      throw error;
+    }
   });
 }

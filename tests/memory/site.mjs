@@ -103,6 +103,11 @@ export class Site extends Stage {
     return figures;
   }
 
+  /** The nodes' latest warnings and errors, which explain a failed row. */
+  warnings() {
+    return this.nodes.flatMap(node => node.log().split('\n').filter(line => /\b(?:warn|error)/i.test(line)).slice(-20)).join('\n');
+  }
+
   /** The log, the metrics and the command all tell of an eviction. */
   async evictionsAreReported() {
     const [node] = this.nodes;
