@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <set>
@@ -104,6 +105,14 @@ TEST(P3PeerStopped, TopicsInMemoryComeOnce) {
     }
     return payload;
   };
+  // Publishes until the reader has heard one of the new messages, however late.
+  const auto flows_to = [&](const MemoryReader& reader, int but) {
+    std::vector<std::string> sent;
+    return WaitFor([&] {
+      sent.push_back(publish(but));
+      return std::ranges::any_of(sent, [&](const std::string& one) { return reader.Heard(one); });
+    });
+  };
   const int rounds = Rounds(3, 60);
   for (int round = 0; round < rounds; ++round) {
     for (int each = 0; each < 50; ++each) publish(-1);
@@ -111,13 +120,11 @@ TEST(P3PeerStopped, TopicsInMemoryComeOnce) {
     town.broker(node).Signal(SIGSTOP);
     const bool missed = town.WaitUntilMissed(node);
     // Others lead its topics, and what they get is in new logs.
-    const bool flows = WaitFor([&] { return readers[(node + 1) % 3]->Heard(publish(node)); });
+    const bool flows = flows_to(*readers[(node + 1) % 3], node);
     for (int each = 0; each < 50; ++each) publish(node);
     town.broker(node).Signal(SIGCONT);
     ASSERT_TRUE(missed && flows);
-    for (const auto& reader : readers) {
-      ASSERT_TRUE(WaitFor([&] { return reader->Heard(publish(-1)); }));
-    }
+    for (const auto& reader : readers) ASSERT_TRUE(flows_to(*reader, -1));
   }
   for (const auto& reader : readers) EXPECT_EQ(reader->doubles(), 0);
 }
