@@ -108,7 +108,9 @@ class RedisRelay(RedisCase):
         self.await_relay(ports)
         self.environment["BELFRY_SERVER"] = f"127.0.0.1:{ports['grpc']}"
         command = self.start_sub("a[1].*.>", "--count", "1")
-        eventually("it is counted", lambda: self.count("a[1].b.c"))
+        # Unlike a Redis client, it gets messages only from its confirmation on.
+        self.assertTrue(any(line.startswith(b"# subscribed") for line in command.stderr))
+        self.assertEqual(self.count("a[1].b.c"), 1)
         self.assertEqual(command.communicate(timeout=PATIENCE)[0], b"a[1].b.c text  publisher=redis.upstream\n")
         self.assertEqual(self.count("a1.b.c"), 0)
 
