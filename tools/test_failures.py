@@ -23,10 +23,14 @@ TIMEOUT = re.compile(r"""
     | ^\ *'test\ timed\ out\ after\ \d+ms'
 """, re.MULTILINE | re.VERBOSE)
 SET_UP = re.compile(r", in setUp(?:Class)?$|^_+ ERROR at setup of |Address already in use|EADDRINUSE", re.MULTILINE)
+# A report of missing messages counts, even if it is also one of set-up.
+LOSS = re.compile(r"\b(?:is|are) lost\b|(?:^Value of|: not within [\d.]+ m?s): .*(?:arriv|receiv|deliver|are read)",
+                  re.MULTILINE)
 # These count whatever else the output says.
 FATAL = re.compile(r"WARNING: ThreadSanitizer|ERROR: .*Sanitizer|: runtime error: |^terminate called", re.MULTILINE)
 # The frameworks mark a failed case at once, and report it only at their end.
-FAILED_CASE = re.compile(r"\.\.\. (?:FAIL|ERROR)$|^\s*✖ |^(?:\S+\.py )?[.sxX]*[FE][.sxXFE]*(?: +\[.*)?$", re.MULTILINE)
+FAILED_CASE = re.compile(r"\.\.\. (?:FAIL|ERROR)$|^\s*✖ |^(?:\S+\.py )?[.sxX]*[FE][.sxXFE]*(?: +\[.*)?$"
+                         r"|^\S+\.py \.*[FE]", re.MULTILINE)
 
 
 def reports_in(output: str) -> list[str]:
@@ -40,4 +44,4 @@ def may_run_again(output: str, was_cut_off: bool) -> bool:
     reports = reports_in(output)
     if not reports:
         return was_cut_off and not FAILED_CASE.search(output)
-    return all(TIMEOUT.search(each) or SET_UP.search(each) for each in reports)
+    return all((TIMEOUT.search(each) or SET_UP.search(each)) and not LOSS.search(each) for each in reports)

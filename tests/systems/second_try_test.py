@@ -65,13 +65,15 @@ class Output(unittest.TestCase):
 
     def test_googletest(self):
         self.assertTrue(may_run_again(LATE + LATE, False))
-        for output in WRONG, LOST, LATE + WRONG, LATE + "terminate called after", LATE + "==1==ERROR: AddressSanitizer":
+        for output in (WRONG, LOST, LATE + WRONG, LATE + "message 7 is lost\n", LATE + "terminate called after",
+                       LATE + "==1==ERROR: AddressSanitizer"):
             self.assertFalse(may_run_again(output, False), output)
 
     def test_without_a_report(self):
         self.assertTrue(may_run_again("[ RUN      ] A.B\n", True))
         self.assertFalse(may_run_again("[ RUN      ] A.B\n", False), "a crash")
-        for output in WRONG, "test_a (A.test_a) ... FAIL\n", "✖ wrong (1ms)\n", "tests/test_a.py .sF.", "[ 75%]\n..F":
+        for output in (WRONG, "test_a (A.test_a) ... FAIL\n", "✖ wrong (1ms)\n", "tests/test_a.py ..F.",
+                       "tests/test_a.py .sF.", "[ 75%]\n..F"):
             self.assertFalse(may_run_again(output, True), output)
 
     def test_a_run_repeats_only_the_timeout(self):
