@@ -22,15 +22,15 @@ belfry_library(belfry_cli_channel SOURCES connection/channel.cc DEPS belfry_cli_
 
 belfry_executable(belfry_cli
   SOURCES connection/admin.cc backup/backup.cc backup/backup_broker.cc backup/backup_copy.cc backup/belfryd_process.cc
-          bench/bench_door.cc bench/bench_run.cc bench/broker_cpu.cc connection/client_setup.cc
-          commands/cluster.cc commands/complete.cc commands/context.cc commands/disk.cc commands/fetch.cc
-          commands/get.cc commands/groups.cc terminal/interrupt.cc connection/lasting_client.cc terminal/list_printer.cc
+          bench/bench_door.cc bench/bench_run.cc bench/broker_cpu.cc connection/client_setup.cc commands/cluster.cc
+          commands/complete.cc commands/context.cc commands/disk.cc commands/fetch.cc commands/get.cc
+          commands/groups.cc terminal/interrupt.cc connection/lasting_client.cc terminal/list_printer.cc
           top/live_terminal.cc main.cc commands/members.cc terminal/password.cc terminal/patient_output.cc
           terminal/printer.cc commands/pub.cc commands/publishers.cc commands/put.cc terminal/question.cc
           commands/recover.cc bench/replay_bench.cc commands/request.cc backup/restore.cc backup/restored_keys.cc
-          backup/restored_topics.cc commands/rights.cc commands/sessions.cc terminal/standard_input.cc
-          commands/status.cc commands/sub.cc commands/subscriptions.cc top/top.cc top/top_feed.cc
-          commands/topic_delete.cc commands/topic_settings.cc commands/topics.cc commands/wait.cc
+          backup/restored_topics.cc backup/adopt.cc commands/first_replicas.cc commands/rights.cc commands/sessions.cc
+          terminal/standard_input.cc commands/status.cc commands/sub.cc commands/subscriptions.cc top/top.cc
+          top/top_feed.cc commands/topic_delete.cc commands/topic_settings.cc commands/topics.cc commands/wait.cc
   DEPS belfry_cli_channel belfry_cli_core belfry_idle_executor belfry_load_client belfry::client belfry_rpc belfry_crypt)
 set_target_properties(belfry_cli PROPERTIES OUTPUT_NAME belfry)
 

@@ -67,6 +67,7 @@ struct Runner {
   int operator()(const WaitCommand& command) const { return RunWait(global, command); }
   int operator()(const TopCommand& command) const { return RunTop(global, command); }
   int operator()(const BackupCommand& command) const { return RunBackup(global, command); }
+  int operator()(const AdoptCommand& command) const { return RunAdopt(global, command); }
   int operator()(const RestoreCommand& command) const { return RunRestore(global, command); }
   int operator()(const BenchCommand& command) const { return RunBench(global, command); }
   int operator()(const ReplayBenchCommand& command) const {
@@ -96,6 +97,7 @@ bool AsksABroker(const Command& command) {
   const RestoreCommand* const restore = std::get_if<RestoreCommand>(&command);
   return !std::holds_alternative<CompletionCommand>(command) &&
          !std::holds_alternative<ContextCommand>(command) &&
+         !std::holds_alternative<AdoptCommand>(command) &&
          (restore == nullptr || !restore->filter.empty());
 }
 

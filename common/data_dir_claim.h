@@ -9,6 +9,7 @@
 #pragma once
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -18,6 +19,15 @@
 #include "common/fnv1a.h"
 
 namespace belfry {
+
+// Whether a broker has the directory's store open.
+inline bool IsStoreLocked(const std::string& data_dir) {
+  const int fd = open((data_dir + "/store/lock").c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return false;
+  const bool is_locked = flock(fd, LOCK_SH | LOCK_NB) != 0;
+  close(fd);
+  return is_locked;
+}
 
 class DataDirClaim {
  public:

@@ -205,7 +205,12 @@ constexpr Entry kEntries[] = {
      "--replay disk",
      false},
     {ErrorCode::kBadIdempotencyKey, "BAD_IDEMPOTENCY_KEY",
-     "the idempotency key exceeds 256 bytes; use a shorter key, or its hash", false},
+     "the idempotency key is empty or exceeds 256 bytes; use a shorter key, or its hash", false},
+    // The node started with a `[[topics]]` table missing or mistyped. The log is intact.
+    {ErrorCode::kLogNotServed, "LOG_NOT_SERVED",
+     "the topic has a log on disk, but no rule makes it persistent; restore its [[topics]] table, "
+     "or delete the log with belfry topic delete",
+     false},
     // A publish is FAILED if it was never sent, and UNKNOWN otherwise.
     {ErrorCode::kClientClosed, "CLIENT_CLOSED", "the client was closed", false},
     // A publish is FAILED if it was never sent, and UNKNOWN otherwise.

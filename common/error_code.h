@@ -68,6 +68,8 @@ enum class ErrorCode : uint32_t {
   kIdempotencyKeyReused = 44,
   kNoIdempotency = 45,
   kBadIdempotencyKey = 46,
+  // Operation errors: replay topics.
+  kLogNotServed = 47,
   // Client errors: raised by the client library.
   kClientClosed = 100,
   kTimeout = 101,

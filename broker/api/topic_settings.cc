@@ -73,7 +73,6 @@ StatusOr<store::TopicChange> ChangeOf(const v1::SetTopicRequest& request) {
   change.reset = request.reset();
   change.delete_messages = request.delete_messages();
   change.protect_messages = request.protect_messages();
-  change.is_declaration = request.declaration();
   change.replicas_source = store::ReplicasSource::kUser;
   for (const auto take : {TakeReplay, TakeDurability, TakeRetention}) {
     if (valid = take(request.settings(), change); !valid.ok()) return valid;

@@ -234,6 +234,12 @@ Status Mesh::Calling::OnLook(std::string_view message) {
     (*connection)->StartMessage(PeerStream::kLooks, bytes.size()).Append(bytes);
   };
   if (question.has_move()) return mesh_.move_receiver_->Answer(question.move(), std::move(reply));
+  if (question.has_deleted()) {
+    for (const std::string& topic : question.deleted().topics())
+      core::TellLogDeleted(mesh_.node_, topic);
+    reply({});
+    return {};
+  }
   mesh_.answer_look_(question, std::move(reply));
   return {};
 }

@@ -45,6 +45,7 @@ Mesh::Mesh(core::Broker& broker, PeerDialer& dialer, const Clock& clock,
       move_receiver_(std::make_unique<MoveReceiver>(*this)),
       feed_(node_.interest),
       is_quiet_(node_.is_quiet) {
+  node_.peers = this;
   node_.interest.JoinCluster([this] {
     interest_changed_ = true;
     // Its turn ends with EndTurn.
@@ -55,7 +56,10 @@ Mesh::Mesh(core::Broker& broker, PeerDialer& dialer, const Clock& clock,
   if (!options_.region.empty() || is_quiet_) SetService({});
 }
 
-Mesh::~Mesh() { broker_.LeaveIntake(*this); }
+Mesh::~Mesh() {
+  node_.peers = nullptr;
+  broker_.LeaveIntake(*this);
+}
 
 // ---- peers
 

@@ -47,6 +47,7 @@
 #include "broker/cluster/trunk.h"
 #include "broker/cluster/wire/peer_connection.h"
 #include "broker/core/broker.h"
+#include "broker/core/node_news.h"
 #include "common/clock.h"
 #include "common/status.h"
 
@@ -55,7 +56,7 @@ namespace belfry::cluster {
 class MoveReceiver;
 class MoveSender;
 
-class Mesh final : private core::Intake {
+class Mesh final : private core::PeerNews, private core::Intake {
  public:
   // `broker` is that of reactor 0. Before the node's first subscription.
   Mesh(core::Broker& broker, PeerDialer& dialer, const Clock& clock, MembershipOptions membership,
@@ -198,6 +199,11 @@ class Mesh final : private core::Intake {
   void GatherCounts();
   void AskPeers();
   void TellArrivals();
+  void AwaitDelivery(std::function<void()> done) override;
+  void SendLogDeleted(const std::string& topic) override;
+  // Calls `done` when the peer has the records that are in its link now, or will hear of their
+  // loss.
+  void AwaitSettled(const std::string& node_id, std::function<void()> done);
   void EndWaits();
   // Subscribers of peers that are away are not counted.
   void UpdateAway();

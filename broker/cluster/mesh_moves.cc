@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The part of Mesh that supports session moves: determines which nodes take part in a cut, and
-// waits until records have reached them.
+// waits until records have reached them. Logs that are forgotten or deleted wait in the same way.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -72,6 +72,36 @@ void Mesh::AwaitReceipt(std::vector<std::string> node_ids, std::function<void(bo
     });
   };
   core::Mutated(core::Mutant::kCutSkipsThreads) ? wait() : AwaitRouted(std::move(wait));
+}
+
+void Mesh::AwaitSettled(const std::string& node_id, std::function<void()> done) {
+  const uint64_t records = peers_.at(node_id)->sending.records();
+  waits_.emplace_back([this, node_id, records, done = std::move(done)] {
+    const auto peer = peers_.find(node_id);
+    if (peer != peers_.end() && !peer->second->sending.HasSettled(records)) return false;
+    done();
+    return true;
+  });
+}
+
+void Mesh::AwaitDelivery(std::function<void()> done) {
+  AwaitRouted([this, done = std::move(done)] {
+    const auto all = Ref<const core::Marker>::Adopt(new core::Marker(peers_.size() + 1, done));
+    for (const auto& [node_id, peer] : peers_) AwaitSettled(node_id, [all] { all->Arrive(); });
+    all->Arrive();
+  });
+}
+
+void Mesh::SendLogDeleted(const std::string& topic) {
+  AwaitRouted([this, topic] {
+    peer::v1::LookQuestion question;
+    question.mutable_deleted()->add_topics(topic);
+    // A peer that misses this lists the logs when its link is back, or at the next checkpoint.
+    for (const auto& [node_id, peer] : peers_) {
+      AwaitSettled(node_id,
+                   [this, node_id, question] { Look(node_id, question, [](const auto*) {}); });
+    }
+  });
 }
 
 void Mesh::SpreadCounts(std::function<void()> done) {

@@ -83,6 +83,11 @@ class SendingLink {
     return connection_ == nullptr || queue_.HasDone(records);
   }
 
+  // The same, but records that wait for the next connection have not arrived.
+  bool HasSettled(uint64_t records) const {
+    return !kept_ || (queue_.HasDone(records) && !queue_.owes_gap());
+  }
+
   // The same for a cut, where silence is no proof. `lost`: lost() when `records` was read.
   enum class Receipt : uint8_t { kPending, kComplete, kFailed };
   uint64_t lost() const { return queue_.records_lost(); }

@@ -72,18 +72,9 @@ void AddUnexpandedFolder(std::string_view key, const std::string& path, Sentence
       key, Quoted(path)));
 }
 
-void AddShadowedTopics(const Config& config, Sentences& found) {
+void AddMisreadGlobs(const Config& config, Sentences& found) {
   for (auto table = config.topics.begin(); table != config.topics.end(); ++table) {
     const std::string filter = FilterOf(*table);
-    const auto wider = std::find_if(config.topics.begin(), table, [&](const TopicRule& earlier) {
-      return RuleFilter::Of(FilterOf(earlier)).Covers(RuleFilter::Of(filter));
-    });
-    if (wider != table) {
-      found.push_back(
-          fmt::format("[[topics]] {} has no effect, because {} comes first and matches all of its "
-                      "topics; put the narrower table first",
-                      NameOf(*table), NameOf(*wider)));
-    }
     const bool has_glob_signs = filter.find_first_of("?[") != std::string::npos;
     if (filter == table->match && (filter.starts_with(kGlobMark) || has_glob_signs)) {
       const size_t mark = filter.starts_with(kGlobMark) ? kGlobMark.size() : 0;
@@ -152,7 +143,7 @@ std::vector<std::string> IgnoredSettings(const Config& config) {
   }
   AddUnexpandedFolder("node.data_dir", config.node.data_dir, found);
   AddUnexpandedFolder("node.runtime_dir", config.node.runtime_dir, found);
-  AddShadowedTopics(config, found);
+  AddMisreadGlobs(config, found);
   AddUnusedLogins(config, found);
   return found;
 }

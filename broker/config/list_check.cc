@@ -12,6 +12,7 @@
 #include "broker/config/topic_tables.h"
 #include "broker/config/user_rules.h"
 #include "broker/config/value_text.h"
+#include "common/topic/rule_filter.h"
 
 namespace belfry::config {
 namespace {
@@ -31,8 +32,17 @@ Status CheckTopics(const Config& config, const ElementPlaces& places) {
     if (Status status = ValidateTopicSettings(rule.settings); !status.ok()) {
       return InvalidArgument(fmt::format("{} {}: {}", where, NameOf(rule), MessageOf(status)));
     }
+    const std::string filter = FilterOf(rule);
     for (size_t earlier = 0; earlier < i; ++earlier) {
-      if (FilterOf(config.topics[earlier]) != FilterOf(rule)) continue;
+      const std::string wider = FilterOf(config.topics[earlier]);
+      if (!RuleFilter::Of(wider).Covers(RuleFilter::Of(filter))) continue;
+      if (wider != filter) {
+        return InvalidArgument(fmt::format(
+            "{} {} has no effect, because {} on {} comes first and matches all of its topics; put "
+            "the narrower table first, or remove it",
+            where, NameOf(rule), NameOf(config.topics[earlier]),
+            places.Briefly("topics", earlier)));
+      }
       return InvalidArgument(
           fmt::format("{} {} already appears on {}, and the first match wins; remove one of them",
                       where, NameOf(rule), places.Briefly("topics", earlier)));

@@ -178,6 +178,7 @@ class Broker {
   void OnInterestKnown() { router_.OnInterestKnown(); }
   void OnLogsBack(std::string_view node_id) { replay_lanes_.OnLogsBack(node_id); }
   void OnLogsAway(std::string_view node_id) { replay_lanes_.OnLogsAway(node_id); }
+  void OnLogDeleted(const std::string& topic) { replay_lanes_.OnLogDeleted(topic); }
   // The version of the interest table that first knew the oldest of the subscriptions that wait for
   // the node's peers; 0: none waits.
   uint64_t OldestPendingForTest() const {

@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "broker/core/broker.h"
+#include "broker/core/node_news.h"
+#include "broker/core/routing_fence.h"
 #include "common/check.h"
 #include "common/topic/topic.h"
 
@@ -47,6 +49,20 @@ void CommitDispatcher::SendMarker(Ref<const Marker> marker, DestinationSet desti
     });
     marker->Arrive();
   };
+}
+
+void CommitDispatcher::AwaitDelivery(const std::function<void()>& done) {
+  node_.control(0, [&node = node_, done](Broker&) {
+    node.peers == nullptr ? AwaitRouted(node, {}, done) : node.peers->AwaitDelivery(done);
+  });
+}
+
+void CommitDispatcher::OnDeleted(const std::string& topic) {
+  if (node_.interest.Find(topic, TopicHash(topic)).destinations.empty()) return;
+  node_.control(0, [&node = node_, topic](Broker&) {
+    TellLogDeleted(node, topic);
+    if (node.peers != nullptr) node.peers->SendLogDeleted(topic);
+  });
 }
 
 void CommitDispatcher::Connect(DestinationId id, Destination& destination) {

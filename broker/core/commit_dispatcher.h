@@ -37,6 +37,8 @@ class CommitDispatcher final : public CommitListener {
 
   void OnCommits(std::vector<Commit> commits) override;
   std::function<void()> BeginCommits(std::vector<Commit> commits) override;
+  void AwaitDelivery(const std::function<void()>& done) override;
+  void OnDeleted(const std::string& topic) override;
   // Sends the marker behind the records of all commits that have begun. Thread-safe; never waits.
   void SendMarker(Ref<const Marker> marker, DestinationSet destinations);
 

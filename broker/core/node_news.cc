@@ -5,6 +5,7 @@
 
 #include "broker/core/broker.h"
 #include "broker/core/node/mutant.h"
+#include "broker/core/routing_fence.h"
 
 namespace belfry::core {
 namespace {
@@ -38,6 +39,14 @@ void TellLogsAway(const Node& node, const std::string& node_id) {
   for (DestinationId reactor = 0; reactor < node.interest.reactors(); ++reactor) {
     node.control(reactor, [node_id](Broker& broker) { broker.OnLogsAway(node_id); });
   }
+}
+
+void TellLogDeleted(Node& node, const std::string& topic) {
+  AwaitRouted(node, {}, [&node, topic] {
+    for (DestinationId reactor = 0; reactor < node.interest.reactors(); ++reactor) {
+      node.control(reactor, [topic](Broker& broker) { broker.OnLogDeleted(topic); });
+    }
+  });
 }
 
 void TellEndpointsChanged(const Node& node) {

@@ -92,6 +92,11 @@ void TellKeptId(const config::Config& config, observability::Log& log) {
 Status DeriveTopicSettings(const config::Config& config, store::TopicCatalog& topics,
                            observability::Log& log) {
   if (!config.cluster.any()) return {};
+  // The original may have voted on later settings.
+  if (StoreHost::IsCopy(config.node)) {
+    Status reset = replicas::SharedSettingsFile::ForgetVotes(config.node.data_dir);
+    if (!reset.ok()) return reset;
+  }
   const auto warning =
       replicas::SharedSettingsFile::DeriveTopicSettings(config.node.data_dir, topics);
   if (warning.ok() && !warning->empty()) log.Warn(*warning);
@@ -491,6 +496,7 @@ Status Application::StartCluster() {
     services_.change_nodes = [this](const v1::ChangeNodesRequest& request, auto done) {
       cluster_->ChangeNodes(request, std::move(done));
     };
+    services_.unreplicated_nodes = [this] { return cluster_->UnreplicatedNodes(); };
     services_.pinned_replicas = [this] { return cluster_->PinnedReplicas(/*only_fewer=*/false); };
     services_.recover_topics = [this](const v1::RecoverTopicsRequest& request, auto done) {
       cluster_->RecoverTopics(request, std::move(done));
@@ -745,7 +751,7 @@ void Application::LookAround() {
   memory_watch_.OnTopics(stores_.MemoryStats().topics + stores_.DiskStats().topics +
                          stores_.CopiesStats().topics);
   meter_.Observe(node_.memory.used());
-  stores_.LookAround();
+  stores_.LookAround([this](bool is_open) { data_dir_.CheckStore(is_open); });
   for (const std::string& host : reactor::NarrowPaths::OfProcess().TakeNews()) {
     narrow_paths_.Warn("sending small packets to a host",
                        {{"host", host}, {"why", reactor::kLargePacketsLost}});
@@ -800,11 +806,7 @@ void Application::Reload() {
   }
   // In a cluster they hold when all nodes have them.
   const bool shares_topics = cluster_ != nullptr && cluster_->shares_settings();
-  StatusOr<std::vector<std::string>> deleted = std::vector<std::string>();
-  if (status.ok() && !shares_topics) {
-    deleted = stores_.Reload(plan->config.topics);
-    status = deleted.status();
-  }
+  if (status.ok() && !shares_topics) status = stores_.Reload(plan->config.topics);
   if (!status.ok()) {
     reloads_refused_.fetch_add(1);
     constexpr std::string_view kRefused =
@@ -823,9 +825,6 @@ void Application::Reload() {
     if (!needs_restart.empty()) answer += fmt::format("; needs a restart: {}", needs_restart);
     warnings_.Take(plan->config, command_line_);
     for (const std::string& warning : warnings_.OfTls()) answer += "\nwarning: " + warning;
-    for (const std::string& what : *deleted) {
-      answer += fmt::format("\nwarning: the change of [[topics]] deleted {}", what);
-    }
     askers->SetAnswer(true, answer);
     config_ = plan->config;
     loaded_topics_ = config_.topics;

@@ -47,6 +47,7 @@ std::variant<CommandLine, int> ParseCommandLine(int argc, char** argv) {
       ->excludes(set);
   // For `belfry restore`, and not for people: no group lists it.
   app.add_option("--complete-restore", line.restored_path)->group("");
+  app.add_option("--list-idempotency-keys", line.restored_filter)->group("");
   app.set_version_flag("--version", VersionLine("belfryd"), "print the version");
   if (const Status status = CheckNoEmptyValue({argv + 1, argv + argc}); !status.ok()) {
     std::fprintf(stderr, "belfryd: %s\n", std::string(status.message()).c_str());

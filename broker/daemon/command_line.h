@@ -26,6 +26,8 @@ struct CommandLine {
   bool reload = false;
   // Asked by `belfry restore` alone: see store/backup/restoring.h.
   std::optional<std::string> restored_path;
+  // With it: see store/backup/idempotency_key_list.h.
+  std::optional<std::string> restored_filter;
 };
 
 // The command line, or the status to exit with at once.

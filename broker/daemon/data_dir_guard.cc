@@ -11,6 +11,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "broker/daemon/disk_use.h"
+#include "broker/store/files/origin_file.h"
 #include "broker/store/files/pinned_directory.h"
 
 namespace belfry::daemon {
@@ -59,10 +61,31 @@ void DataDirGuard::Check() {
   if (before != Volume() && before != now && HasData()) Exit(data_dir_);
 }
 
+void DataDirGuard::CheckStore(bool is_open) {
+  using Kind = store::Origin::Kind;
+  const std::string directory = data_dir_ + "/store";
+  const store::Origin origin = store::ReadOrigin(directory);
+  if (is_open) {
+    if (origin.kind == Kind::kCopy) Exit(directory);
+    return;
+  }
+  // Brokers that store nothing may share a directory with one that does.
+  const bool is_in_use =
+      origin.kind == Kind::kOriginal && origin.written_unix_us > started_unix_us_;
+  if (is_in_use || access((directory + "/db").c_str(), F_OK) != 0 || IsStoreLocked(data_dir_))
+    return;
+  // The next start must not find half of the copy.
+  const v1::NodeDiskUse use = MeasureDataDir(data_dir_);
+  const uint64_t bytes =
+      use.table_bytes() + use.log_bytes() + use.ballast_bytes() + use.other_bytes();
+  if (std::exchange(copied_bytes_, bytes) == bytes) Exit(directory);
+}
+
 void DataDirGuard::Exit(const std::string& directory) {
   log_.Error(
-      "node.data_dir was replaced, or its files were removed while it was in use; the broker exits "
-      "without touching what is there now, and opens that at its next start. Mount volumes before "
+      "node.data_dir was replaced, or its files were removed or copied in while it was in use; the "
+      "broker exits without touching what is there now, and opens that at its next start. Mount "
+      "volumes before "
       "the broker starts, and stop it before you move or restore its data",
       {{"directory", directory}});
   log_.Flush();

@@ -9,6 +9,8 @@
 #include <set>
 #include <system_error>
 
+#include "broker/store/rocks/space_watch.h"
+
 namespace belfry::daemon {
 namespace {
 
@@ -31,7 +33,7 @@ void AddFile(const std::filesystem::path& path, const struct stat& file, v1::Nod
 
 }  // namespace
 
-v1::NodeDiskUse MeasureDataDir(const std::string& data_dir) {
+v1::NodeDiskUse MeasureDataDir(const std::string& data_dir, uint64_t free_min) {
   namespace fs = std::filesystem;
   v1::NodeDiskUse use;
   use.set_data_dir(data_dir);
@@ -43,7 +45,10 @@ v1::NodeDiskUse MeasureDataDir(const std::string& data_dir) {
     existing = existing.parent_path();
   }
   const fs::space_info space = fs::space(existing, error);
-  if (!error) use.set_free_bytes(space.available);
+  if (!error) {
+    use.set_free_bytes(space.available);
+    use.set_free_min_bytes(store::SpaceWatch::WatermarkFor(space.capacity, free_min));
+  }
   if (existing != wanted) return use;
   // A backup in progress has hard links to the store's files.
   std::set<ino_t> counted;

@@ -11,6 +11,6 @@
 
 namespace belfry::daemon {
 
-v1::NodeDiskUse MeasureDataDir(const std::string& data_dir);
+v1::NodeDiskUse MeasureDataDir(const std::string& data_dir, uint64_t free_min = 0);
 
 }  // namespace belfry::daemon

@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <exception>
 #include <filesystem>
+#include <fstream>
 #include <iterator>
 #include <optional>
 #include <sstream>
@@ -33,6 +34,7 @@
 #include "broker/observability/line_writer.h"
 #include "broker/observability/logging.h"
 #include "broker/replicas/settings/shared_settings_file.h"
+#include "broker/store/backup/idempotency_key_list.h"
 #include "broker/store/backup/restoring.h"
 #include "common/clock.h"
 
@@ -91,7 +93,7 @@ bool EnterServiceDirectory(std::string& config_path) {
 }
 
 // Prints how many topics the folder has and, after a space, what is damaged.
-int CompleteRestore(const std::string& folder) {
+int CompleteRestore(const std::string& folder, const std::optional<std::string>& filter) {
   const belfry::SystemClock clock;
   belfry::observability::Log log(clock, belfry::observability::LogLevel::kError,
                                  belfry::observability::LogFormat::kText);
@@ -99,6 +101,12 @@ int CompleteRestore(const std::string& folder) {
   if (!restored.ok()) return Fail(restored.status());
   const belfry::Status reset = belfry::replicas::SharedSettingsFile::ForgetVotes(folder);
   if (!reset.ok()) return Fail(reset);
+  if (filter) {
+    std::ofstream list(folder + "/idempotency-keys", std::ios::binary);
+    const belfry::Status listed = belfry::store::ListIdempotencyKeys(
+        folder + "/store", {belfry::FilterKind::kWildcard, *filter}, clock, log, list);
+    if (!listed.ok()) return Fail(listed);
+  }
   std::printf("%s %s\n", std::to_string(restored->topics).c_str(), restored->damage.c_str());
   return 0;
 }
@@ -112,7 +120,9 @@ int main(int argc, char** argv) {
   auto& command_line = std::get<daemon::CommandLine>(parsed);
 
   if (command_line.reload) return daemon::AskForReload();
-  if (command_line.restored_path) return CompleteRestore(*command_line.restored_path);
+  if (command_line.restored_path) {
+    return CompleteRestore(*command_line.restored_path, command_line.restored_filter);
+  }
   const bool has_working_directory = !command_line.check_config || !command_line.config_path ||
                                      EnterServiceDirectory(*command_line.config_path);
   daemon::DevMode dev;
@@ -140,6 +150,9 @@ int main(int argc, char** argv) {
   if (command_line.print_config) {
     std::fputs(config::Print(*config).c_str(), stdout);
     return 0;
+  }
+  if (const Status kept = daemon::CheckNotErased(config->node.data_dir, command_line); !kept.ok()) {
+    return Fail(kept);
   }
   if (command_line.check_config) {
     const SystemClock clock;

@@ -5,22 +5,48 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 namespace belfry::daemon {
 namespace {
 
 constexpr std::string_view kStateDirectory = "/var/lib/belfry";
 
-// Returns "/tmp/NAME" or "/var/tmp/NAME" for a path in such a directory, and otherwise "".
-std::string ScratchDirectoryOf(const std::string& name) {
+// Returns the absolute path, with a slash at its end.
+std::string FullPathOf(const std::string& name) {
   namespace fs = std::filesystem;
   std::error_code unknown;
-  const std::string path = fs::weakly_canonical(fs::absolute(name, unknown), unknown) / "";
+  return fs::weakly_canonical(fs::absolute(name, unknown), unknown) / "";
+}
+
+// Returns "/tmp/NAME" or "/var/tmp/NAME" for a path in such a directory, and otherwise "".
+std::string ScratchDirectoryOf(const std::string& name) {
+  const std::string path = FullPathOf(name);
   for (const std::string_view root : {"/tmp/", "/var/tmp/"}) {
     if (path.starts_with(root)) return path.substr(0, path.find('/', root.size()));
   }
   return "";
+}
+
+bool HasPrivateTmp() {
+  std::ifstream mounts("/proc/self/mountinfo");
+  for (std::string line; std::getline(mounts, line);) {
+    if (line.contains("/systemd-private-") && line.contains("/tmp /tmp ")) return true;
+  }
+  return false;
+}
+
+// Terminals inherit $INVOCATION_ID from a desktop's services, so that proves nothing.
+bool IsService(const CommandLine& command_line) {
+  if (command_line.check_config && command_line.config_path &&
+      FullPathOf(*command_line.config_path).starts_with("/etc/belfry/")) {
+    return true;
+  }
+  const char* const started = std::getenv("SYSTEMD_EXEC_PID");
+  return std::getenv("NOTIFY_SOCKET") != nullptr || std::getenv("STATE_DIRECTORY") != nullptr ||
+         (started != nullptr && started == std::to_string(getpid())) || HasPrivateTmp();
 }
 
 }  // namespace
@@ -38,6 +64,19 @@ std::optional<std::string> ServiceDirectory(const std::string& config_path) {
   return std::nullopt;
 }
 
+Status CheckNotErased(const std::string& data_dir, const CommandLine& command_line) {
+  const char* const runtime = std::getenv("RUNTIME_DIRECTORY");
+  const std::string path = FullPathOf(data_dir);
+  const bool is_erased = WarnIfTemporary(data_dir, command_line) ||
+                         path.starts_with("/run/belfry/") ||
+                         (runtime != nullptr && path.starts_with(FullPathOf(runtime)));
+  if (!is_erased || command_line.dev || !IsService(command_line)) return {};
+  return FailedPrecondition(fmt::format(
+      "node.data_dir = \"{}\" is in a temporary directory, which systemd erases with the stored "
+      "messages when the broker or the machine restarts; use a directory such as {}/belfry-data",
+      data_dir, kStateDirectory));
+}
+
 std::optional<std::string> WarnIfTemporary(const std::string& data_dir,
                                            const CommandLine& command_line) {
   const std::string scratch = ScratchDirectoryOf(data_dir);
@@ -47,9 +86,8 @@ std::optional<std::string> WarnIfTemporary(const std::string& data_dir,
     if (ScratchDirectoryOf(own) == scratch) return std::nullopt;
   }
   return fmt::format(
-      "node.data_dir = \"{}\" is in a temporary directory, which the systemd unit erases whenever "
-      "the broker stops, and other systems at a reboot; stored messages are lost then. Use a "
-      "directory such as {}/belfry-data",
+      "node.data_dir = \"{}\" is in a temporary directory, which many systems erase at a reboot; "
+      "use a directory such as {}/belfry-data",
       data_dir, kStateDirectory);
 }
 

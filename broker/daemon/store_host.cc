@@ -11,6 +11,7 @@
 #include "broker/daemon/disk_use.h"
 #include "broker/store/files/crash_counter.h"
 #include "broker/store/files/file_bytes.h"
+#include "broker/store/files/origin_file.h"
 #include "broker/store/files/pinned_directory.h"
 #include "broker/store/settings/settings_file.h"
 
@@ -38,6 +39,10 @@ bool IsOfTheDisk(const Status& status) {
 }
 
 }  // namespace
+
+bool StoreHost::IsCopy(const config::NodeConfig& node) {
+  return store::ReadOrigin(StoreFolder(node)).kind == store::Origin::Kind::kCopy;
+}
 
 StoreHost::StoreHost(const config::Config& config, core::CommitListener& listener,
                      const Clock& clock, observability::Log& log, core::Node& node,
@@ -67,12 +72,15 @@ StoreHost::StoreHost(const config::Config& config, core::CommitListener& listene
                                 .budget = &budget_,
                                 .holders = &holders_,
                                 .empty_logs = empty_logs_});
-  catalog_ = std::make_unique<store::TopicCatalog>(store::TopicCatalog::Options{
-      .memory = memory_.get(),
-      .open_disk = [this](auto may) { return OpenStore(may); },
-      .offline_folder = StoreFolder(node_) + "/offline",
-      .settings_path = store::SettingsFilePath(node_.data_dir),
-      .on_deleted = [this](const std::string& what) { OnDeleted(what); }});
+  catalog_ = std::make_unique<store::TopicCatalog>(
+      store::TopicCatalog::Options{.memory = memory_.get(),
+                                   .open_disk = [this](auto may) { return OpenStore(may); },
+                                   .offline_folder = StoreFolder(node_) + "/offline",
+                                   .settings_path = store::SettingsFilePath(node_.data_dir),
+                                   .on_deleted =
+                                       [this](const std::string& what) {
+                                         log_.Warn("logs deleted", {{"what", what}});
+                                       }});
 }
 
 StoreHost::~StoreHost() { Stop(); }
@@ -128,10 +136,15 @@ StatusOr<store::TopicStore*> StoreHost::OpenStore(store::MayGoOn may_go_on) {
                             .readers = store_.readers,
                             .budget = &budget_,
                             .may_go_on = std::move(may_go_on),
+                            .is_copy = IsCopy(node_),
                             .holders = &holders_,
                             .empty_logs = empty_logs_},
                            listener_, clock_, log_);
   if (!opened.ok()) return opened.status();
+  if (Status noted = store::RenewOrigin(StoreFolder(node_)); !noted.ok()) {
+    // On a full disk the last file still serves, unless it came with a copy.
+    if (IsCopy(node_)) return noted;
+  }
   disk_ = *std::move(opened);
   store::Backup::Tidy(node_.data_dir);
   is_new_ = !existed;
@@ -162,54 +175,29 @@ void StoreHost::WarnOfIdleLogs() {
                   : "restart with this setting to serve them, or delete them with belfry topic "
                     "delete";
   log_.Warn(fmt::format("topics have a log on disk, but neither [[topics]] nor belfry topic set "
-                        "gives them replay = \"disk\": the logs are retained but not served; {}",
+                        "gives them replay = \"disk\": the logs are retained but not served, and "
+                        "publishes to them are refused; {}",
                         advice),
             {{"topics", idle}, {"names", names}});
 }
 
-void StoreHost::OnDeleted(const std::string& what) {
-  log_.Warn("logs deleted", {{"what", what}});
-  const MutexLock lock(mutex_);
-  if (deleted_by_reload_) deleted_by_reload_->push_back(what);
-}
-
-StatusOr<std::vector<std::string>> StoreHost::Reload(const std::vector<config::TopicRule>& topics) {
-  {
-    const MutexLock lock(mutex_);
-    deleted_by_reload_.emplace();
-  }
+Status StoreHost::Reload(const std::vector<config::TopicRule>& topics) {
   std::promise<Status> done;
   catalog_->SetConfiguration(RulesOf(topics),
                              [&done](const Status& status) { done.set_value(status); });
-  const Status status = done.get_future().get();
-  const MutexLock lock(mutex_);
-  std::vector<std::string> deleted = *std::exchange(deleted_by_reload_, std::nullopt);
-  if (!status.ok()) return status;
-  return deleted;
+  return done.get_future().get();
 }
 
-void StoreHost::LookAround() {
+void StoreHost::LookAround(const std::function<void(bool is_open)>& check_store) {
   memory_->Trim({});
   if (is_checking_.exchange(true)) return;
   // Not on the main thread, which must feed the watchdog while a disk hangs.
-  catalog_->Post([this] {
+  catalog_->Post([this, check_store] {
     store::CheckPaths();
     ReopenIfOffline();
-    WarnOfUnusedStore();
+    if (!catalog_->offline()) check_store(disk_ != nullptr);
     is_checking_ = false;
   });
-}
-
-// Not fatal, because brokers that store nothing may share a directory with one that does.
-void StoreHost::WarnOfUnusedStore() {
-  if (has_warned_of_unused_store_ || disk_ != nullptr || catalog_->offline()) return;
-  std::error_code unknown;
-  has_warned_of_unused_store_ = std::filesystem::exists(StoreFolder(node_) + "/db", unknown);
-  if (!has_warned_of_unused_store_) return;
-  log_.Warn(
-      "a store has appeared in node.data_dir since startup, and this broker stores nothing in its "
-      "topics; restart the broker, or give each broker its own directory",
-      {{"directory", node_.data_dir}});
 }
 
 void StoreHost::ReopenIfOffline() {
@@ -239,6 +227,8 @@ void StoreHost::Stop() {
   if (is_checking_) store::Drain([this](auto work) { catalog_->Post(std::move(work)); });
   catalog_.reset();
   const bool had_disk = disk_ != nullptr;
+  // A copy that was made while the store was open must not pass for it later.
+  if (had_disk && !IsCopy(node_)) store::RenewOrigin(StoreFolder(node_)).IgnoreError();
   disk_.reset();
   if (had_disk) {
     store::CrashCounter::TidyUp(store::RuntimeDirectory(node_.runtime_dir, node_.data_dir),
@@ -263,7 +253,9 @@ bool StoreHost::idle() const {
 }
 
 void StoreHost::MeasureDisk(std::function<void(v1::NodeDiskUse)> done) {
-  measurer_.Post([this, done = std::move(done)] { done(MeasureDataDir(node_.data_dir)); });
+  measurer_.Post([this, done = std::move(done)] {
+    done(MeasureDataDir(node_.data_dir, store_.free_min));
+  });
 }
 
 StoreTotals StoreHost::Totals() const {

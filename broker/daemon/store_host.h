@@ -59,15 +59,17 @@ class StoreHost {
             observability::Log& log, core::Node& node, OpenDisk open_disk);
   ~StoreHost();
 
+  // Whether the store in node.data_dir is a copy that no broker has opened yet.
+  static bool IsCopy(const config::NodeConfig& node);
+
   Status Start();
   // The [[topics]] of the new configuration. Waits until they hold; an error leaves the old ones.
-  // Returns a description of each set of logs that was deleted meanwhile.
-  StatusOr<std::vector<std::string>> Reload(const std::vector<config::TopicRule>& topics);
+  Status Reload(const std::vector<config::TopicRule>& topics);
   // Topics with copies count, too; none: this node has no copies. Before anybody asks.
   using Copies = std::function<std::optional<store::StoreStats>()>;
   void CountCopies(Copies copies) { copies_ = std::move(copies); }
-  // About once a second.
-  void LookAround();
+  // About once a second. `check_store` runs on the catalog's thread, unless the store is offline.
+  void LookAround(const std::function<void(bool is_open)>& check_store = [](bool) {});
   // What an offline store turned out to have once it could be read: an error that ends a start.
   Status fatal_error() const;
   void Stop();
@@ -106,9 +108,7 @@ class StoreHost {
   int64_t UnixSeconds() const;
   // On the catalog's thread.
   void ReopenIfOffline();
-  void WarnOfUnusedStore();
   void WarnOfIdleLogs();
-  void OnDeleted(const std::string& what);
   // Without copies.
   frontend::admin::StoreTotals TotalsAlone() const;
 
@@ -139,12 +139,9 @@ class StoreHost {
   std::atomic<bool> is_checking_{false};
   // Never for a store that has crashed the broker. Used by Start, then on the catalog's thread.
   Instant reopen_at_{};
-  bool has_warned_of_unused_store_ = false;
   std::string reopen_problem_;
   mutable Mutex mutex_;
   Status fatal_error_ BELFRY_GUARDED_BY(mutex_);
-  // Set only during Reload.
-  std::optional<std::vector<std::string>> deleted_by_reload_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::daemon

@@ -135,6 +135,11 @@ class ClusterHost final : private reactor::TurnEnd, private replicas::ServiceAnn
   // SettingsChanges::Change.
   bool shares_settings() const { return topics_ != nullptr; }
   std::vector<config::TopicRule> topics() const;
+  // See frontend::admin::NodeSources. Thread-safe.
+  size_t UnreplicatedNodes() const {
+    if (topics_ == nullptr || !topics_->settings().has_one_copy_by_default()) return 0;
+    return topics_->settings().nodes().size();
+  }
   // See replicas::DescribePinnedReplicas. Thread-safe.
   std::string PinnedReplicas(bool only_fewer) const {
     return topics_ == nullptr ? "" : topics_->settings().PinnedReplicas(only_fewer);

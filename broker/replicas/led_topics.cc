@@ -29,7 +29,7 @@ void LedTopics::Conform(uint32_t group, const store::TopicScope& scope, bool may
     return ShardMap::ShardOf(topic) == (group - 1) % ShardMap::kShards;
   };
   if (!scope.all && scope.filters.empty() && std::ranges::none_of(scope.topics, is_here)) return;
-  store::FollowPlacement(*log, {.replicas = ShardMap::ReplicasOf(group)}, *own_.rules(), scope);
+  store::FollowPlacement(*log, *own_.rules(), scope);
   const std::vector<std::string> unserved = settings_.at(group).Conform(*log, own_, scope, may_end);
   if (unserved.empty()) return;
   lines_.Warn(
@@ -299,6 +299,10 @@ core::ReplayCatalog::Listing LedTopics::ListNow(FilterView filter, const Query& 
       }
     }
   }
+  const auto fails_over = [](const TopicSettings& settings) {
+    return settings.replay == ReplayKind::kMemory && settings.replicas != 1;
+  };
+  if (rules->AnyWithin(filter, fails_over)) listing.takeovers = former_leaders_.takeovers();
   return listing;
 }
 

@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "broker/core/replay/replay_catalog.h"
+#include "broker/replicas/former_leaders.h"
 #include "broker/replicas/moves/arriving_logs.h"
 #include "broker/replicas/moves/places.h"
 #include "broker/replicas/moves/waiting_appends.h"
@@ -50,6 +51,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   // this node is the home of a single-replica topic.
   void ForgetMemory(const store::TopicScope& scope,
                     const std::function<bool(std::string_view topic)>& is_own);
+  FormerLeaders& former_leaders() { return former_leaders_; }
   // Sets whether another node may lead the shard by now. If so, in-memory topics refuse publishes.
   void SetDoubt(uint32_t group, bool doubt) { doubts_.at(group) = doubt; }
   // Returns true if this node may hold in-memory logs of the shard.
@@ -129,6 +131,7 @@ class LedTopics final : public core::ReplayCatalog, private WaitingAppends::Cata
   std::array<std::atomic<uint64_t>, ShardMap::kGroups + 1> memory_since_unix_us_{};
   mutable std::array<LedLogSettings, ShardMap::kGroups + 1> settings_;
   mutable PlacementCache copies_;
+  FormerLeaders former_leaders_;
   WaitingAppends waiting_;
 };
 

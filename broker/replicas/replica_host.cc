@@ -182,6 +182,7 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
   service.set_arriving(!arriving_.HasAllHomeLogs());
   if (formation_.opened_driver() == nullptr) return;
   service.set_replica_id(driver().self());
+  service.set_memory_store(options_.topics.memory().committed().store);
   service.set_replicas_outdated(driver().outdated());
   service.set_replicas_full(driver().full());
   service.set_replica_mark(driver().mark());
@@ -213,6 +214,9 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
 
 void ReplicaHost::Tick() {
   led_.RetryWaiting();
+  for (const auto& [node_id, member] : mesh_->membership().members()) {
+    led_.former_leaders().Observe(member.service);
+  }
   const bool has_groups = groups() != nullptr;
   if (has_groups) {
     members_.Reconcile(mesh_->membership(), driver());
@@ -350,6 +354,7 @@ void ReplicaHost::OnLeading(GroupId group, Term term, bool unheard) {
   if (term != 0) {
     led_.Conform(static_cast<uint32_t>(group), store::TopicScope::All(), /*may_end=*/false);
     led_.SetDoubt(group, false);
+    led_.former_leaders().OnLeading(group, term, options_.topics.memory());
     // Another node may have led in between, so the in-memory logs are stale.
     led_.ForgetMemory(group);
   }

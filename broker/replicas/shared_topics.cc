@@ -139,6 +139,7 @@ void SharedTopics::Tick() {
 }
 
 void SharedTopics::EndTurn() {
+  changes_->EndTurn();
   if (replicas_ != nullptr) replicas_->EndTurn();
 }
 

@@ -7,6 +7,7 @@ belfry_library(belfry_store_memory
   DEPS belfry_core belfry_workers PkgConfig::XXHASH)
 
 belfry_library(belfry_store_files SOURCES files/directory_lock.cc files/file_bytes.cc files/directory_reader.cc files/journal_file.cc files/pinned_directory.cc
+          files/origin_file.cc
   DEPS belfry_common fmt::fmt)
 
 # Which topics have replay, over any stores.
@@ -24,5 +25,6 @@ belfry_library(belfry_store
           rocks/rocks_store.cc rocks/room_for_tables.cc rocks/row_eraser.cc rocks/space_watch.cc rocks/store_format.cc
           disk/store_opening.cc disk/storage_times.cc rocks/store_seal.cc rocks/table_check.cc rocks/table_space.cc
           recovery/tip_file.cc recovery/tip_keeper.cc disk/topic_scan.cc disk/value_rows.cc recovery/visible_file.cc
-          disk/write_group.cc recovery/write_probe.cc
+          disk/write_group.cc recovery/write_probe.cc backup/idempotency_key_list.cc disk/moving_keys.cc
+          disk/log_import.cc rocks/row_kinds.cc
   DEPS belfry_store_catalog belfry_observability RocksDB::rocksdb-shared PkgConfig::XXHASH fmt::fmt)

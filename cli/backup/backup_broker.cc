@@ -65,15 +65,28 @@ std::string ServerIn(const std::string& ports_file) {
 
 }  // namespace
 
-StatusOr<BackupBroker> BackupBroker::Start(const std::string& backup, Interrupt& interrupt,
-                                           Progress& progress) {
+// The format is in broker/store/backup/idempotency_key_list.h.
+BackupBroker::IdempotencyKeys BackupBroker::ReadIdempotencyKeys() const {
+  IdempotencyKeys keys;
+  std::ifstream list(copy_.partial() + "/idempotency-keys", std::ios::binary);
+  uint64_t offset = 0;
+  wire::RestoredKey key;
+  for (std::string topic; std::getline(list, topic) && (list >> offset).ignore() &&
+                          list.read(reinterpret_cast<char*>(&key), sizeof(key));) {
+    keys[topic][offset] = key;
+  }
+  return keys;
+}
+
+StatusOr<BackupBroker> BackupBroker::Start(const std::string& backup, const std::string& filter,
+                                           Interrupt& interrupt, Progress& progress) {
   auto copy = FileCopy::Begin(CopyDirectoryFor(backup));
   if (!copy.ok()) {
     return Unavailable(
         fmt::format("{}; set TMPDIR to a directory with enough space for a copy of the backup",
                     MessageOf(copy.status())));
   }
-  auto checked = CopyBackup(backup, *copy, interrupt, progress);
+  auto checked = CopyBackup(backup, *copy, interrupt, progress, filter);
   if (!checked.ok()) return checked.status();
   const std::string folder = copy->partial();
   std::error_code ignored;

@@ -9,7 +9,10 @@
 // Threads: Confined to the main thread. Errors: a Status that says what to do.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
 #include "cli/backup/belfryd_process.h"
@@ -18,13 +21,20 @@
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/progress.h"
 #include "common/status.h"
+#include "common/wire/restored_key.h"
 
 namespace belfry::cli {
 
 class BackupBroker {
  public:
-  static StatusOr<BackupBroker> Start(const std::string& backup, Interrupt& interrupt,
-                                      Progress& progress);
+  // By topic, and by the offset of the message.
+  using IdempotencyKeys = std::map<std::string, std::unordered_map<uint64_t, wire::RestoredKey>>;
+
+  // `filter` selects the topics whose idempotency keys are needed.
+  static StatusOr<BackupBroker> Start(const std::string& backup, const std::string& filter,
+                                      Interrupt& interrupt, Progress& progress);
+
+  IdempotencyKeys ReadIdempotencyKeys() const;
 
   // Returns the options for connecting to the broker.
   const GlobalOptions& access() const { return access_; }

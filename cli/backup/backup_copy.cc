@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -19,6 +18,7 @@
 #include "cli/text/amount_text.h"
 #include "cli/text/text.h"
 #include "common/clock.h"
+#include "common/data_dir_claim.h"
 
 namespace belfry::cli {
 namespace {
@@ -39,16 +39,8 @@ std::string NameInCopy(const std::string& name) {
 // other excluded files hold no data.
 bool IsLeftOut(std::string_view name) {
   return name == "store/copied-tip" || name == "store/lock" || name == "store/ballast" ||
-         name == kManifestFile || name.starts_with("backup/") || name.starts_with("replicas/");
-}
-
-// A running broker holds the lock file.
-bool IsLocked(const fs::path& lock) {
-  const int fd = open(lock.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return false;
-  const bool locked = flock(fd, LOCK_SH | LOCK_NB) != 0;
-  close(fd);
-  return locked;
+         name == "store/origin" || name == kManifestFile || name.starts_with("backup/") ||
+         name.starts_with("replicas/");
 }
 
 Status CopyFile(const fs::path& from, const std::string& name, FileCopy& copy) {
@@ -66,9 +58,11 @@ Status CopyFile(const fs::path& from, const std::string& name, FileCopy& copy) {
 }
 
 // Runs belfryd to complete and verify the copy. Returns its report, or why the copy is unusable.
-StatusOr<CheckedBackup> Complete(const std::string& folder, Interrupt& interrupt,
-                                 Progress& progress) {
-  auto belfryd = BelfrydProcess::Start({"--complete-restore", folder});
+StatusOr<CheckedBackup> Complete(const std::string& folder, const std::string& filter,
+                                 Interrupt& interrupt, Progress& progress) {
+  std::vector<std::string> options = {"--complete-restore", folder};
+  if (!filter.empty()) options.push_back("--list-idempotency-keys=" + filter);
+  auto belfryd = BelfrydProcess::Start(options);
   if (!belfryd.ok()) return belfryd.status();
   while (!belfryd->AwaitEnd(interrupt, kCheckPollInterval)) {
     if (interrupt.Ending()) return Unavailable(kRestoreInterrupted);
@@ -105,13 +99,13 @@ std::string WhyNoBackup(const std::string& folder) {
         "backup",
         TerminalText(folder));
   }
-  if (!IsLocked(backup / "store/lock")) return "";
+  if (!IsStoreLocked(folder)) return "";
   return fmt::format("{} is the data directory of a running broker; back it up with belfry backup",
                      TerminalText(folder));
 }
 
 StatusOr<CheckedBackup> CopyBackup(const std::string& backup, FileCopy& copy, Interrupt& interrupt,
-                                   Progress& progress) {
+                                   Progress& progress, const std::string& filter) {
   if (Status whole = CheckManifest(backup); !whole.ok()) {
     if (whole.code() != StatusCode::kDataLoss) return whole;
     return DataLoss(fmt::format(
@@ -138,7 +132,7 @@ StatusOr<CheckedBackup> CopyBackup(const std::string& backup, FileCopy& copy, In
     return Unavailable(fmt::format("cannot read {}: {}; check its permissions",
                                    TerminalText(backup), error.message()));
   }
-  auto checked = Complete(copy.partial(), interrupt, progress);
+  auto checked = Complete(copy.partial(), filter, interrupt, progress);
   progress.Clear();
   if (interrupt.Ending()) return Unavailable(kRestoreInterrupted);
   if (checked.ok()) return checked;

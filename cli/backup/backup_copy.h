@@ -30,8 +30,9 @@ struct CheckedBackup {
 // Returns why `folder` cannot be read as a backup, or an empty string if it can.
 std::string WhyNoBackup(const std::string& folder);
 
-// Copies the backup into copy.partial(), and verifies it there.
+// Copies the backup into copy.partial(), and verifies it there. With a `filter`, also lists the
+// idempotency keys of its topics there, in the file idempotency-keys.
 StatusOr<CheckedBackup> CopyBackup(const std::string& backup, FileCopy& copy, Interrupt& interrupt,
-                                   Progress& progress);
+                                   Progress& progress, const std::string& filter = "");
 
 }  // namespace belfry::cli

@@ -42,6 +42,20 @@ void RestoredKeys::OnPublished(const Message& message, const PublishResult& outc
   last.expires = message.Header(kValueTtlHeader).has_value();
 }
 
+void RestoredKeys::SetExpired(const Message& message, bool has_expired) {
+  keys_[std::string(message.key())].has_expired = has_expired;
+}
+
+std::map<std::string, std::string> RestoredKeys::Expired() const {
+  std::map<std::string, std::string> expired;
+  for (const auto& [key, last] : keys_) {
+    if (last.has_expired && last.awaited.empty() && last.condition != "absent") {
+      expired[key] = last.condition;
+    }
+  }
+  return expired;
+}
+
 void RestoredKeys::OnLaterMessage(const Message& message) {
   const std::string key(message.key());
   Last& last = keys_[key];

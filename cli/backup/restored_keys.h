@@ -37,6 +37,10 @@ class RestoredKeys {
   // Returns the keys that were restored after an application deleted them, each with the condition
   // for removing its entry again.
   std::map<std::string, std::string> TakeRevived() { return std::exchange(revived_, {}); }
+  // Records whether the backup's latest message for its key, so far, has outlived its TTL.
+  void SetExpired(const Message& message, bool has_expired);
+  // Returns the keys whose restored entry has expired, with the conditions for removing them.
+  std::map<std::string, std::string> Expired() const;
 
  private:
   struct Last {
@@ -45,6 +49,7 @@ class RestoredKeys {
     std::string awaited;
     std::string condition = "absent";
     bool expires = false;
+    bool has_expired = false;
     // Set if an application deleted the key while the command ran.
     bool was_deleted = false;
   };

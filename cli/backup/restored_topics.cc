@@ -10,7 +10,6 @@
 #include <optional>
 #include <utility>
 
-#include "cli/backup/backup_broker.h"
 #include "cli/connection/admin.h"
 #include "cli/connection/admin_problem.h"
 #include "cli/connection/connect_problem.h"
@@ -26,8 +25,11 @@
 namespace belfry::cli {
 namespace {
 
-// The maximum number of publishes in flight. The broker syncs them to disk together.
-constexpr size_t kWindow = 1000;
+// How many messages of a key-value topic are published between two looks at the broker's log.
+constexpr size_t kCatchUpEvery = 10'000;
+// The TTL of an entry that has expired. The history needs its payload, and the next message for its
+// key or a removal replaces it. This TTL ends it if the command is interrupted.
+constexpr std::chrono::milliseconds kExpiredTtl = std::chrono::minutes(1);
 // Long enough for a shard to elect a new leader.
 constexpr Duration kPublishPatience = std::chrono::seconds(30);
 
@@ -78,16 +80,14 @@ std::optional<std::chrono::milliseconds> TtlLeft(const Message& message) {
                                                        std::chrono::system_clock::now());
 }
 
-// An expired entry is restored as a removal, because it replaced an earlier value.
 bool HasExpired(const Message& message) {
   const auto left = TtlLeft(message);
   return left && left->count() <= 0;
 }
 
-// An empty `condition` makes the publish unconditional. The broker recognizes a restore by the
-// order of the last headers (broker/core/publishing/identity_headers.h).
-PublishOptions OptionsOf(const Message& message, bool has_expired, const std::string& condition,
-                         Duration patience) {
+// Only key-value entries have a `condition`. The broker recognizes a restore by the order of the
+// last headers (broker/core/publishing/identity_headers.h).
+PublishOptions OptionsOf(const Message& message, const std::string& condition, Duration patience) {
   PublishOptions options;
   options.ack = AckLevel::kStored;
   options.key = message.key();
@@ -99,11 +99,9 @@ PublishOptions OptionsOf(const Message& message, bool has_expired, const std::st
   if (!condition.empty()) options.headers.emplace_back(kValueIfHeader, condition);
   options.headers.emplace_back(kRestoredHeader, FirstPlaceOf(message));
   options.headers.emplace_back(kOriginHeader, message.uid().substr(message.topic().size() + 1));
-  if (has_expired) {
-    options.headers.emplace_back(kRemovedHeader, "expired");
-  } else if (const auto left = TtlLeft(message)) {
-    options.headers.emplace_back(kValueTtlHeader,
-                                 fmt::format("{}ms", std::max<int64_t>(left->count(), 1)));
+  if (const auto left = TtlLeft(message); left && !condition.empty()) {
+    options.headers.emplace_back(
+        kValueTtlHeader, fmt::format("{}ms", (left->count() > 0 ? *left : kExpiredTtl).count()));
   }
   return options;
 }
@@ -201,6 +199,31 @@ bool RestoredTopics::LacksKeys(const std::string& topic) {
   return error.code == Error::kNoKeys;
 }
 
+Status RestoredTopics::CheckIdempotencyKeys(const std::string& topic) {
+  if (!idempotency_keys_.contains(topic)) return {};
+  const auto admin = Admin::Create(global_);
+  if (!admin.ok()) return admin.status();
+  const auto may = (*admin)->CheckRight({"", "administer", topic}, global_.timeout);
+  if (!may.ok()) return Unavailable(AdminProblem(may.status()));
+  if (may->allowed()) return {};
+  return FailedPrecondition(fmt::format(
+      "nothing was published, because {} has idempotency keys from the last hour, and restoring "
+      "them needs the permission administer; run the command as a user who has it",
+      TerminalText(topic)));
+}
+
+std::string RestoredTopics::IdempotencyKeyOf(const Message& message) const {
+  const auto of_topic = idempotency_keys_.find(std::string(message.topic()));
+  if (of_topic == idempotency_keys_.end()) return "";
+  const auto found = of_topic->second.find(message.position().value_or(Position()).offset);
+  const auto age = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now() -
+                                                                 message.time());
+  if (found == of_topic->second.end() || age > wire::kIdempotencyWindow) return "";
+  wire::RestoredKey key = found->second;
+  key.age_ms = static_cast<uint32_t>(std::max<int64_t>(key.age_ms, age.count()));
+  return key.Encode();
+}
+
 Status RestoredTopics::Check() {
   std::vector<std::string> live;
   std::vector<std::string> used;
@@ -212,6 +235,8 @@ Status RestoredTopics::Check() {
     if (*found == Found::kNoReplay) live.push_back(topic.name);
     if (*found == Found::kOtherLog) used.push_back(topic.name);
     if (*found != Found::kSameLog && LacksKeys(topic.name)) without_keys.push_back(topic.name);
+    if (*found == Found::kSameLog) idempotency_keys_.erase(topic.name);
+    if (Status may = CheckIdempotencyKeys(topic.name); !may.ok()) return may;
     if (interrupt_.Ending())
       return Unavailable("interrupted before anything was published; run the command again");
     progress_.Show([] { return std::string("checking the broker's existing messages"); });
@@ -237,15 +262,20 @@ Status RestoredTopics::Check() {
 }
 
 bool RestoredTopics::AwaitPublishes(Topic& topic, size_t left) {
-  for (; outcomes_.size() > left; outcomes_.pop_front()) {
+  for (; !outcomes_.empty(); outcomes_.pop_front()) {
     Publishing& oldest = outcomes_.front();
+    const bool may_stay = outcomes_.size() <= left;
+    if (may_stay && oldest.outcome.wait_for(Duration()) != std::future_status::ready) break;
     PublishResult outcome = oldest.outcome.get();
     if (oldest.is_conditional) {
       keys_->OnPublished(oldest.message, outcome, oldest.is_removal);
       busy_keys_.erase(std::string(oldest.message.key()));
     }
     if (outcome.ok()) {
-      ++topic.published;
+      ++(outcome.duplicate() ? topic.present : topic.published);
+      if (oldest.has_idempotency_key && !outcome.idempotent() && problem_.empty()) {
+        problem_ = "the broker cannot restore idempotency keys; upgrade it, then try again";
+      }
     } else if (outcome.error.code == Error::kConditionFailed) {
       ++topic.superseded;
     } else if (problem_.empty()) {
@@ -305,19 +335,33 @@ void RestoredTopics::CatchUp(Topic& topic) {
   });
   if (result.next) read_to_ = result.next->offset;
   if (!result.ok() && problem_.empty()) problem_ = ConnectProblem(global_, result.error);
-  for (const auto& [key, condition] : keys_->TakeRevived()) {
+  const uint64_t removed = RemoveEntries(topic, keys_->TakeRevived());
+  topic.published -= removed;
+  topic.superseded += removed;
+}
+
+uint64_t RestoredTopics::RemoveEntries(const Topic& topic,
+                                       const std::map<std::string, std::string>& conditions,
+                                       std::string_view why) {
+  std::vector<std::future<PublishResult>> outcomes;
+  for (const auto& [key, condition] : conditions) {
     PublishOptions removal;
     removal.ack = AckLevel::kStored;
     removal.key = key;
     removal.headers.emplace_back(kValueIfHeader, condition);
-    const PublishResult outcome = broker_->Publish(topic.name, "", removal).get();
+    if (!why.empty()) removal.headers.emplace_back(kRemovedHeader, why);
+    outcomes.push_back(broker_->Publish(topic.name, "", removal));
+  }
+  uint64_t removed = 0;
+  for (std::future<PublishResult>& each : outcomes) {
+    const PublishResult outcome = each.get();
     if (outcome.ok()) {
-      --topic.published;
-      ++topic.superseded;
+      ++removed;
     } else if (outcome.error.code != Error::kConditionFailed && problem_.empty()) {
       problem_ = OutcomeProblem(outcome);
     }
   }
+  return removed;
 }
 
 void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool was_restored) {
@@ -329,14 +373,15 @@ void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool w
     const std::string key(message.key());
     while (busy_keys_.contains(key)) AwaitPublishes(topic, outcomes_.size() - 1);
     condition = keys_->ConditionFor(message);
+    keys_->SetExpired(message, HasExpired(message));
     if (!condition && !was_restored) ++topic.superseded;
   }
   if (was_restored || !condition || !problem_.empty()) return;
-  const bool has_expired = HasExpired(message);
-  const std::string_view payload = has_expired ? "" : message.payload();
+  const std::string idempotency_key = IdempotencyKeyOf(message);
   const auto publish = [&](const std::string& only_if) {
-    return broker_->Publish(message.topic(), payload,
-                            OptionsOf(message, has_expired, only_if, global_.timeout));
+    PublishOptions options = OptionsOf(message, only_if, global_.timeout);
+    options.restored_idempotency_key = idempotency_key;
+    return broker_->Publish(message.topic(), message.payload(), options);
   };
   std::future<PublishResult> outcome = publish(*condition);
   if (is_conditional && keys_->MayHaveExpired(message)) {
@@ -347,7 +392,8 @@ void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool w
     outcome = has_no_entry ? publish("absent") : known.get_future();
   }
   if (is_conditional) busy_keys_.emplace(message.key());
-  outcomes_.push_back({message, std::move(outcome), payload.empty(), is_conditional});
+  outcomes_.push_back({message, std::move(outcome), message.payload().empty(), is_conditional,
+                       !idempotency_key.empty()});
 }
 
 Status RestoredTopics::Publish(Topic& topic) {
@@ -371,11 +417,11 @@ Status RestoredTopics::Publish(Topic& topic) {
     }
     has_skipped = has_skipped || removed;
     PublishMessage(topic, message, is_present || removed);
-    if (keys_ && ++taken % kWindow == 0) CatchUp(topic);
+    if (keys_ && ++taken % kCatchUpEvery == 0) CatchUp(topic);
     progress_.Show([&] {
       return fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
     });
-    return AwaitPublishes(topic, kWindow) && !interrupt_.Ending();
+    return AwaitPublishes(topic) && !interrupt_.Ending();
   };
   FetchOptions options;
   options.timeout = Millis(global_.timeout);
@@ -391,6 +437,9 @@ Status RestoredTopics::Publish(Topic& topic) {
   if (result.ok() && problem_.empty()) result = backup_->Fetch(topic.name, options, take);
   progress_.Clear();
   CatchUp(topic);
+  if (keys_ && result.ok() && problem_.empty() && !interrupt_.Ending()) {
+    RemoveEntries(topic, keys_->Expired(), "expired");
+  }
   if (interrupt_.Ending()) return Unavailable("interrupted; run the command again to resume");
   if (!problem_.empty()) return Unavailable(problem_);
   if (!result.ok()) {
@@ -443,12 +492,13 @@ int RestoredTopics::Report(bool is_complete) const {
 int RestoredTopics::Run() {
   // Connect first, so that a large backup is not copied in vain.
   if (Status connected = Connect(); !connected.ok()) return Fail(MessageOf(connected));
-  const auto backup = BackupBroker::Start(command_.backup, interrupt_, progress_);
+  const auto backup = BackupBroker::Start(command_.backup, command_.filter, interrupt_, progress_);
   if (!backup.ok()) return Fail(MessageOf(backup.status()));
   if (!backup->damage().empty()) {
     Remark(fmt::format("# skipped corrupt messages in the backup: {}",
                        TerminalText(backup->damage())));
   }
+  idempotency_keys_ = backup->ReadIdempotencyKeys();
   Status done = Select(backup->access());
   if (done.ok()) done = Check();
   progress_.Clear();

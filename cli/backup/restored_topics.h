@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <future>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "belfry/client.h"
+#include "cli/backup/backup_broker.h"
 #include "cli/backup/restored_keys.h"
 #include "cli/connection/client_setup.h"
 #include "cli/options/options.h"
@@ -63,6 +65,7 @@ class RestoredTopics {
     // Set if the message has no payload, and so removes its key's entry.
     bool is_removal = false;
     bool is_conditional = false;
+    bool has_idempotency_key = false;
   };
 
   Status Connect();
@@ -71,6 +74,10 @@ class RestoredTopics {
   StatusOr<Found> Classify(const std::string& topic);
   // Returns true if the backup has entries for a topic that has no key-value store in the broker.
   bool LacksKeys(const std::string& topic);
+  // Fails if this user may not restore the topic's idempotency keys.
+  Status CheckIdempotencyKeys(const std::string& topic);
+  // Returns the message's encoded key, or an empty string if it has none whose window is open.
+  std::string IdempotencyKeyOf(const Message& message) const;
   // Checks all topics before anything is published.
   Status Check();
   // Fills `keys_` and `present_`. Returns true if retention has removed the oldest restored
@@ -80,11 +87,15 @@ class RestoredTopics {
   // Reads what the broker has stored in a key-value topic meanwhile, and repeats the deletions that
   // the restore has undone.
   void CatchUp(Topic& topic);
+  // Removes the entries that still meet their conditions, and returns their number. `why` is the
+  // value of the header belfry-removed, if any.
+  uint64_t RemoveEntries(const Topic& topic, const std::map<std::string, std::string>& conditions,
+                         std::string_view why = {});
   // `was_restored` is true if an earlier run has published the message.
   void PublishMessage(Topic& topic, const Message& message, bool was_restored);
-  // Waits until at most `left` publishes are in flight. Returns false if any publish has failed,
-  // now or earlier.
-  bool AwaitPublishes(Topic& topic, size_t left);
+  // Takes the results that have come, and waits until at most `left` publishes are in flight.
+  // Returns false if any publish has failed, now or earlier.
+  bool AwaitPublishes(Topic& topic, size_t left = SIZE_MAX);
   int Report(bool is_complete) const;
 
   const GlobalOptions& global_;
@@ -93,6 +104,7 @@ class RestoredTopics {
   const SystemClock clock_;
   Progress progress_;
   std::vector<Topic> topics_;
+  BackupBroker::IdempotencyKeys idempotency_keys_;
   // The publishes in flight, oldest first.
   std::deque<Publishing> outcomes_;
   // The state of the topic that is being restored: the uids of the broker's messages, its keys

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/first_replicas.h"
 #include "cli/commands/leader_watch.h"
 #include "cli/connection/admin.h"
 #include "cli/connection/admin_problem.h"
@@ -37,8 +38,6 @@ constexpr int kWholeAfterLooks = 4;
 // The broker waits for a change before this one.
 constexpr Duration kTurnPatience = std::chrono::seconds(30);
 constexpr Duration kFormingPatience = std::chrono::seconds(30);
-// Logs that one node has had move meanwhile.
-constexpr Duration kMovePatience = std::chrono::hours(24);
 constexpr char kNoCopies[] = "no topic is replicated; see the replicas setting in [[topics]]";
 
 // As one of its nodes sees it.
@@ -408,6 +407,10 @@ int RunClusterChange(const GlobalOptions& global, const ClusterChangeCommand& co
     }
     const auto nodes = (*admin)->ChangeNodes(request, std::max(global.timeout, kTurnPatience));
     if (!nodes.ok()) return Fail(AdminProblem(nodes.status()));
+    if (!nodes->may_replicate()) continue;
+    const Status replicated =
+        ReplicateOnto({nodes->nodes().begin(), nodes->nodes().end()}, **admin, global.timeout);
+    if (!replicated.ok()) return Fail(MessageOf(replicated));
   }
   const auto cluster = AskCluster(global);
   if (!cluster.ok()) return Fail(MessageOf(cluster.status()));

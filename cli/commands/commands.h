@@ -57,6 +57,7 @@ int RunWhoAmI(const GlobalOptions& global);
 // 3: it may not.
 int RunCan(const GlobalOptions& global, const CanCommand& command);
 int RunBackup(const GlobalOptions& global, const BackupCommand& command);
+int RunAdopt(const GlobalOptions& global, const AdoptCommand& command);
 int RunRestore(const GlobalOptions& global, const RestoreCommand& command);
 int RunBench(const GlobalOptions& global, const BenchCommand& command);
 int RunReplayBench(const GlobalOptions& global, const ReplayBenchCommand& command);

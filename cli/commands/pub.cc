@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <absl/container/flat_hash_map.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -32,7 +33,7 @@ class PubRun {
  private:
   PublishOptions OptionsOf(bool want_counts) const;
   // Gives one of several messages an idempotency key of its own, so that the command can be rerun.
-  void SetKeyOf(uint64_t number, PublishOptions& options) const;
+  void SetKeyOf(uint64_t number, std::string_view payload, PublishOptions& options);
   int PublishOne(std::string_view payload);
   // Messages go out without waiting for each other's outcome; the library batches what gathers.
   int PublishCount(std::string_view payload);
@@ -55,6 +56,8 @@ class PubRun {
   // Set when a line could not be written; any thread.
   std::atomic<bool> output_failed_{false};
   LastReason last_reason_;
+  // By the hash of a payload.
+  absl::flat_hash_map<size_t, uint64_t> occurrences_;
   Mutex mutex_;
   PubSummary summary_ BELFRY_GUARDED_BY(mutex_);
   bool is_failing_ BELFRY_GUARDED_BY(mutex_) = false;
@@ -80,9 +83,10 @@ PublishOptions PubRun::OptionsOf(bool want_counts) const {
   return options;
 }
 
-void PubRun::SetKeyOf(uint64_t number, PublishOptions& options) const {
-  if (command_.idempotency_key.empty()) return;
-  options.idempotency_key = fmt::format("{}:{}", command_.idempotency_key, number);
+void PubRun::SetKeyOf(uint64_t number, std::string_view payload, PublishOptions& options) {
+  if (!command_.idempotency_key) return;
+  options.idempotency_key = fmt::format("{}:{}", *command_.idempotency_key, number);
+  options.idempotency_occurrence = ++occurrences_[std::hash<std::string_view>()(payload)];
 }
 
 int PubRun::PublishOne(std::string_view payload) {
@@ -121,7 +125,7 @@ void PubRun::NoteLine(PublishResult outcome, uint64_t number) {
 int PubRun::PublishCount(std::string_view payload) {
   PublishOptions options = OptionsOf(false);
   for (uint64_t i = 0; i < command_.count; ++i) {
-    SetKeyOf(i + 1, options);
+    SetKeyOf(i + 1, payload, options);
     client_->Publish(command_.topic, payload, options,
                      [this](const PublishResult& outcome) { Note(outcome); });
     progress_.Show(
@@ -135,7 +139,7 @@ int PubRun::PublishLines() {
   TextLines lines(stdin, command_.raw);
   std::string line;
   for (uint64_t number = 1; lines.Next(line); ++number) {
-    SetKeyOf(number, options);
+    SetKeyOf(number, line, options);
     client_->Publish(command_.topic, line, options, [this, number](const PublishResult& outcome) {
       NoteLine(outcome, number);
       if (global_.json) Print(OutcomeJson(outcome, number));

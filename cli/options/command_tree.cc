@@ -40,7 +40,7 @@ auto OneTopic(const char* instead) {
   };
 }
 
-void AddIdempotencyKey(const CommandOptions& options, std::string& key) {
+void AddIdempotencyKey(const CommandOptions& options, std::optional<std::string>& key) {
   const auto parse = [](const std::string& text) -> StatusOr<std::string> {
     if (text.empty()) return InvalidArgument("the key is empty; give a key, or omit the option");
     return text;
@@ -713,6 +713,11 @@ void AddBackup(CLI::App& app, Parsed& parsed) {
       .AddFlag("--append", from.append,
                "with --topic, also restore to topics that have newer messages")
       ->needs(topic);
+  const CommandOptions adopt(app, parsed, "adopt",
+                             "keep the epochs of a data directory that was moved", kAdoptHelp);
+  auto& moved = adopt.Fill<AdoptCommand>();
+  adopt.Add("DATA_DIR", "DIR", moved.data_dir, ParseFolder, "data directory at its new location")
+      ->required();
 }
 
 StatusOr<CanCommand> ParseCan(const Words& words) {

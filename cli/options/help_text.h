@@ -27,7 +27,8 @@ inline constexpr char kPubHelp[] =
     "instead of stored. Topics without replay reject the message.\n"
     "\n"
     "--idempotency-key makes the command safe to repeat, and requires a persistent topic. With\n"
-    "--lines or --count, message N gets the key K:N.\n"
+    "--lines or --count, each message's key is derived from K and its content, so any part of\n"
+    "the input is safe to repeat.\n"
     "\n"
     "Examples:\n"
     "  belfry pub town.square hello\n"
@@ -274,14 +275,15 @@ inline constexpr char kTopicsHelp[] =
 inline constexpr char kTopicHelp[] = "Example:\n  belfry topic show town.square";
 inline constexpr char kTopicSetHelp[] =
     "Changes the settings that you name, for one topic or for every topic that matches a\n"
-    "filter. Each setting of a topic comes from the topic's own rule, else from the latest\n"
-    "filter that names it, else from the broker's configuration file. The settings survive\n"
-    "restarts. The command prints the resulting settings. If you pass several --server\n"
-    "addresses, it uses the first one that responds.\n"
+    "filter. Each setting of a topic comes from the topic's own rule, else from the narrowest\n"
+    "or, if they overlap, the latest filter that names it, else from the broker's\n"
+    "configuration file. The settings survive restarts. The command prints the resulting\n"
+    "settings. If you pass several --server addresses, it uses the first one that responds.\n"
     "\n"
     "If a change would delete messages or values as a side effect, as a change of --replay\n"
     "does, the command shows what and asks for confirmation; without a terminal, pass --yes.\n"
-    "A shorter retention and --keys none delete by design, and ask only on a terminal.\n"
+    "A shorter retention and --keys none delete by design, and ask only on a terminal, unless\n"
+    "they shorten what a narrower or overlapping rule or [[topics]] table keeps.\n"
     "\n"
     "--replicas copies the stored messages to other nodes and returns when all replicas are\n"
     "in sync.\n"
@@ -430,6 +432,9 @@ inline constexpr char kClusterAddHelp[] =
     "during the move. The command returns when the node's replicas are in sync. It is safe to\n"
     "interrupt and rerun.\n"
     "\n"
+    "With the third storage node, persistent topics get three replicas, if the disks have room\n"
+    "and you have not chosen one replica with belfry cluster replicas 1.\n"
+    "\n"
     "Example:\n"
     "  belfry cluster add belfry-4 belfry-5";
 inline constexpr char kClusterRemoveHelp[] =
@@ -538,6 +543,15 @@ inline constexpr char kRestoreHelp[] =
     "Examples:\n"
     "  belfry restore /backups/monday /var/lib/belfry/belfry-data\n"
     "  belfry restore /backups/monday --topic orders.eu";
+inline constexpr char kAdoptHelp[] =
+    "A broker treats a copy of its data directory as a backup: the unreplicated topics start\n"
+    "new epochs, and returning readers receive RESET. If you have copied the directory of a\n"
+    "stopped broker to move it, run this command before the broker's first start there. Do\n"
+    "not run it if the original has been used since the copy was made, because the broker\n"
+    "would reuse offsets.\n"
+    "\n"
+    "Examples:\n"
+    "  belfry adopt /mnt/new-disk/belfry-data";
 inline constexpr char kWhoAmIHelp[] =
     "Shows your user, how you authenticated, and the permission rules that apply to you,\n"
     "along with where each rule is configured. Deny rules are shown with \"not\" and override\n"

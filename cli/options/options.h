@@ -70,7 +70,7 @@ struct PubCommand {
   std::vector<std::pair<std::string, std::string>> headers;
   std::string key;
   AckLevel ack = AckLevel::kAccepted;
-  std::string idempotency_key;
+  std::optional<std::string> idempotency_key;
 };
 
 // How sub and fetch print a message, unless it is JSON.
@@ -374,6 +374,10 @@ struct BackupCommand {
   bool local = false;
 };
 
+struct AdoptCommand {
+  std::string data_dir;
+};
+
 struct RestoreCommand {
   std::string backup;
   // A new one; empty with a filter.
@@ -419,7 +423,8 @@ using Command = std::variant<
     PubCommand, SubCommand, FetchCommand, PutCommand, GetCommand, TopicsCommand, TopicShowCommand,
     TopicSetCommand, TopicDeleteCommand, SessionsCommand, SessionShowCommand, SessionKickCommand,
     StatusCommand, ClusterCommand, NodeShowCommand, NodeDrainCommand, WaitCommand, TopCommand,
-    BenchCommand, ReplayBenchCommand, BackupCommand, RestoreCommand, WhoAmICommand, CanCommand,
+    BenchCommand, ReplayBenchCommand, BackupCommand, RestoreCommand, AdoptCommand,
+    WhoAmICommand, CanCommand,
     CompletionCommand, ClusterReplaceCommand, ClusterChangeCommand, ClusterCopiesCommand,
     ClusterBalanceCommand, ClusterRecoverCommand, MembersCommand, JoinCommand, RequestCommand,
     ReplyCommand, GroupsCommand, GroupCommand, DeadLettersCommand, RulesCommand, DiskCommand,

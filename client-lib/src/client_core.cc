@@ -249,6 +249,8 @@ Error ClientCore::Publish(Error wrong, std::string_view topic, std::string_view 
   Work work;
   {
     MutexLock lock(mutex_);
+    if (error.ok() && options.idempotency_key == "")
+      error = MakeError(ErrorCode::kBadIdempotencyKey);
     if (error.ok()) error = CheckOpen(payload);
     if (error.ok()) {
       error = AwaitRoom(lock, PublishQueue::CostOf(topic, payload, options), deadline,

@@ -45,7 +45,7 @@ void AppendVarint(uint32_t field, uint64_t value, std::string* out) {
 }  // namespace
 
 AckLevel AckOf(const PublishOptions& options) {
-  if (!options.idempotency_key.empty()) return std::max(options.ack, AckLevel::kStored);
+  if (options.idempotency_key) return std::max(options.ack, AckLevel::kStored);
   return options.want_counts ? std::max(options.ack, AckLevel::kAccepted) : options.ack;
 }
 
@@ -61,8 +61,14 @@ size_t PublishSize(std::string_view topic, std::string_view payload,
     size += VarintFieldSize(wire::kPublishAckField, static_cast<uint64_t>(ack));
   }
   if (WantsOutcome(options)) size += VarintFieldSize(wire::kPublishWantOutcomeField, 1);
-  if (!options.idempotency_key.empty()) {
-    size += BytesFieldSize(wire::kPublishIdempotencyKeyField, options.idempotency_key.size());
+  if (options.idempotency_key) {
+    size += BytesFieldSize(wire::kPublishIdempotencyKeyField, options.idempotency_key->size());
+  }
+  if (const uint64_t occurrence = options.idempotency_occurrence; occurrence != 0) {
+    size += VarintFieldSize(wire::kPublishIdempotencyOccurrenceField, occurrence);
+  }
+  if (const std::string& restored = options.restored_idempotency_key; !restored.empty()) {
+    size += BytesFieldSize(wire::kPublishRestoredKeyField, restored.size());
   }
   return size;
 }
@@ -82,8 +88,14 @@ void AppendPublish(std::string_view topic, std::string_view payload, const Publi
     AppendVarint(wire::kPublishAckField, static_cast<uint64_t>(ack), out);
   }
   if (WantsOutcome(options)) AppendVarint(wire::kPublishWantOutcomeField, 1, out);
-  if (!options.idempotency_key.empty()) {
-    AppendBytes(wire::kPublishIdempotencyKeyField, options.idempotency_key, out);
+  if (options.idempotency_key) {
+    AppendBytes(wire::kPublishIdempotencyKeyField, *options.idempotency_key, out);
+  }
+  if (const uint64_t occurrence = options.idempotency_occurrence; occurrence != 0) {
+    AppendVarint(wire::kPublishIdempotencyOccurrenceField, occurrence, out);
+  }
+  if (const std::string& restored = options.restored_idempotency_key; !restored.empty()) {
+    AppendBytes(wire::kPublishRestoredKeyField, restored, out);
   }
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Publish      = { 1: topic, 2: payload, 3: Header*, 4: key, 5: ack, 6: want_outcome,
-//                  7: idempotency_key }
+//                  7: idempotency_key, 8: idempotency_occurrence, 9: restored_idempotency_key }
 // PublishBatch = { …, 3: Publish* }: one such field is what a message takes in a frame.
 //
 // Threads: Thread-safe, pure functions.

@@ -98,6 +98,10 @@ bool PublishView::Parse(std::string_view bytes, PublishView* publish) {
       }
     } else if (field == kPublishIdempotencyKeyField && type == WireType::kBytes) {
       if (!reader.ReadBytes(&publish->idempotency_key)) return false;
+    } else if (field == kPublishIdempotencyOccurrenceField && type == WireType::kVarint) {
+      if (!reader.ReadVarint(&publish->idempotency_occurrence)) return false;
+    } else if (field == kPublishRestoredKeyField && type == WireType::kBytes) {
+      if (!reader.ReadBytes(&publish->restored_key)) return false;
     } else if (!ReadCommonField(reader, field, type, publish, &headers)) {
       return false;
     }

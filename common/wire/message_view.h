@@ -24,6 +24,8 @@ inline constexpr uint32_t kMessagePublisherField = 6;
 inline constexpr uint32_t kPublishAckField = 5;
 inline constexpr uint32_t kPublishWantOutcomeField = 6;
 inline constexpr uint32_t kPublishIdempotencyKeyField = 7;
+inline constexpr uint32_t kPublishIdempotencyOccurrenceField = 8;
+inline constexpr uint32_t kPublishRestoredKeyField = 9;
 inline constexpr uint32_t kHeaderKeyField = 1;
 inline constexpr uint32_t kHeaderValueField = 2;
 
@@ -92,7 +94,14 @@ struct PublishView {
   bool want_outcome = false;
   // Not on the wire: a topic that cannot honour `idempotency_key` ignores it instead of refusing it.
   bool idempotency_optional = false;
+  // Not on the wire: the message may have been part of a series with this key before.
+  bool may_repeat_series = false;
   std::string_view idempotency_key{};
+  uint64_t idempotency_occurrence = 0;
+  // See RestoredKey.
+  std::string_view restored_key{};
+
+  bool has_idempotency_key() const { return !idempotency_key.empty() || !restored_key.empty(); }
 
   static bool Parse(std::string_view bytes, PublishView* publish);
 };

@@ -26,6 +26,10 @@ struct Sent {
   std::string key{};
   std::vector<std::pair<std::string, std::string>> headers{};
   std::string user{};
+  // Not 0: the message is part of a series, and its key is KEY:N.
+  uint64_t occurrence = 0;
+  // As release 0.6 stores a key, which does not say whether a user chose it.
+  bool is_of_old_release = false;
 };
 
 class IdempotencyContract : public testing::TestWithParam<LogKind> {
@@ -38,15 +42,19 @@ class IdempotencyContract : public testing::TestWithParam<LogKind> {
   uint64_t Begin(LogHarness& log, const std::vector<Sent>& messages) {
     core::Append append{.topic = log.log().Find("t"), .producer_id = producer_};
     for (const Sent& sent : messages) {
-      if (!sent.idempotency_key.empty()) {
-        append.idempotency_keys.push_back(
-            {.record = static_cast<uint32_t>(append.records.size()),
-             .name = core::IdempotencyKey::NameOf(sent.user, sent.idempotency_key)});
-      }
       wire::HeaderBlock headers;
       for (const auto& [name, value] : sent.headers) headers.Add(name, value);
-      append.records.push_back(core::Record::Encode(
-          {.topic = "t", .payload = sent.payload, .key = sent.key, .headers = headers.view()}, {}));
+      wire::PublishView publish = {
+          .topic = "t", .payload = sent.payload, .key = sent.key, .headers = headers.view()};
+      publish.idempotency_key = sent.idempotency_key;
+      publish.idempotency_occurrence = sent.occurrence;
+      if (publish.has_idempotency_key()) {
+        core::IdempotencyKey key = core::IdempotencyKey::Of(sent.user, publish);
+        key.record = static_cast<uint32_t>(append.records.size());
+        key.is_chosen = key.is_chosen && !sent.is_of_old_release;
+        append.idempotency_keys.push_back(key);
+      }
+      append.records.push_back(core::Record::Encode(publish, {}));
     }
     append.sequences = {{sequence_, static_cast<uint32_t>(messages.size())}};
     append.may_be_resent = !producer_.empty();
@@ -74,6 +82,27 @@ class IdempotencyContract : public testing::TestWithParam<LogKind> {
   }
   static Sent Increment(const std::string& idempotency_key, const std::string& number) {
     return {idempotency_key, "", "n", {{"belfry-add", number}}};
+  }
+  static Sent InSeries(const std::string& numbered_key, const std::string& payload,
+                       uint64_t occurrence = 1) {
+    return {.idempotency_key = numbered_key, .payload = payload, .occurrence = occurrence};
+  }
+  void Seal() {
+    std::promise<void> sealed;
+    ASSERT_TRUE(harness_.log().Seal("t", [&] { sealed.set_value(); }));
+    sealed.get_future().wait();
+  }
+  // Moves the next part of the log, and returns its size.
+  size_t MoveTo(LogHarness& other, size_t bytes_max = 1 << 20) {
+    MovingPlace place;
+    for (const MovingLog& begun : other.log().Arriving()) {
+      place.next = begun.next;
+      place.copied_keys = begun.copied_keys;
+    }
+    std::string rows;
+    EXPECT_EQ(harness_.log().Export("t", bytes_max, place, rows), Status());
+    EXPECT_TRUE(other.log().Import(rows, [this](std::string_view) { return settings_; }).ok());
+    return rows.size();
   }
   void Reopen() {
     harness_.Close();
@@ -193,16 +222,69 @@ TEST_P(IdempotencyContract, ADelayedAttemptIsNotStoredAfterItsResendWasRefused) 
 
 TEST_P(IdempotencyContract, KeysMoveWithTheirLog) {
   Publish({{"k", "a"}, Increment("l", "7")});
-  std::promise<void> sealed;
-  ASSERT_TRUE(harness_.log().Seal("t", [&] { sealed.set_value(); }));
-  sealed.get_future().wait();
-  MovingPlace place;
-  std::string rows;
-  ASSERT_TRUE(harness_.log().Export("t", 1 << 20, place, rows).ok());
+  Seal();
   LogHarness other{DiskKind()};
-  ASSERT_TRUE(other.log().Import(rows, [this](std::string_view) { return settings_; }).ok());
+  MoveTo(other);
   EXPECT_EQ(ResultOf(other, Begin(other, {{"k", "a"}, Increment("l", "7"), {"k", "b"}})),
             "0 duplicate, 1 duplicate sum 7, IDEMPOTENCY_KEY_REUSED");
+}
+
+TEST_P(IdempotencyContract, AMoveDoesNotExtendAKeysHour) {
+  Publish({{"k", "a"}});
+  harness_.clock().Advance(50min);
+  Seal();
+  LogHarness other{DiskKind()};
+  other.clock().Advance(24h);
+  MoveTo(other);
+  other.clock().Advance(9min);
+  EXPECT_EQ(ResultOf(other, Begin(other, {{"k", "a"}})), "0 duplicate");
+  other.clock().Advance(2min);
+  EXPECT_EQ(ResultOf(other, Begin(other, {{"k", "b"}})), "1 first");
+}
+
+TEST_P(IdempotencyContract, OnlyTheLatestKeysMoveAfterTheLogIsSealed) {
+  constexpr size_t kPartBytes = 10'000;
+  std::vector<Sent> all;
+  LogHarness other{DiskKind()};
+  const auto publish = [&](size_t count) {
+    std::vector<Sent> more;
+    while (more.size() < count) more.push_back({std::to_string(all.size() + more.size()), "a"});
+    Publish(more);
+    all.append_range(more);
+  };
+  publish(2000);
+  // New keys sort both before and after those that have moved, and go into newer table files.
+  for (int part = 0; MoveTo(other, kPartBytes) >= kPartBytes; ++part) {
+    publish(5);
+    const test::TempFolder copy;
+    if (part % 4 == 0) EXPECT_EQ(harness_.log().CopyTo(copy.Path("db")), Status());
+  }
+  publish(5);
+  Seal();
+  EXPECT_LT(MoveTo(other), 2000U);
+  Begin(other, all);
+  other.listener().WaitFor(waiter_);
+  EXPECT_EQ(other.log().Find("t")->head(), all.size()) << "all are duplicates";
+}
+
+TEST_P(IdempotencyContract, AnyPartOfASeriesIsSafeToRepeat) {
+  EXPECT_EQ(Publish({InSeries("k:1", "a"), InSeries("k:2", "b"), InSeries("k:3", "b", 2)}),
+            "0 first, 1 first, 2 first");
+  EXPECT_EQ(Publish({InSeries("k:1", "b"), InSeries("k:2", "b", 2), InSeries("k:3", "c")}),
+            "1 duplicate, 2 duplicate, 3 first");
+  EXPECT_EQ(Publish({InSeries("l:1", "a")}), "4 first");
+}
+
+TEST_P(IdempotencyContract, ASeriesSharesNoKeyWithAUser) {
+  Publish({InSeries("k:1", "a"), {"l:1", "b"}});
+  Reopen();
+  EXPECT_EQ(Publish({{"k:1", "a"}, InSeries("l:1", "b")}), "2 first, 3 first");
+}
+
+TEST_P(IdempotencyContract, TheNumberedKeysOfAnOldReleaseCount) {
+  Publish({{.idempotency_key = "k:1", .payload = "a", .is_of_old_release = true},
+           {.idempotency_key = "k:2", .payload = "b", .is_of_old_release = true}});
+  EXPECT_EQ(Publish({InSeries("k:1", "a"), InSeries("k:2", "c")}), "0 duplicate, 2 first");
 }
 
 }  // namespace

@@ -48,7 +48,8 @@ class OpenDiskLog final : public OpenLog {
                                  .ballast = 0,
                                  .queue_bytes = around.queue_bytes,
                                  .recent_values_bytes = around.recent_values_bytes,
-                                 .holders = around.holders},
+                                 .holders = around.holders,
+                                 .empty_logs = around.empty_logs},
                                 around.listener, around.clock, around.log);
     if (opened.ok()) {
       log_ = std::move(*opened);
@@ -265,6 +266,14 @@ void LogHarness::Trim() {
   std::promise<void> trimmed;
   log().Trim([&] { trimmed.set_value(); });
   trimmed.get_future().wait();
+}
+
+void LogHarness::Forget(std::string_view topic) {
+  for (int hour = 0; hour < 48 && log().Find(topic); ++hour) {
+    clock().Advance(std::chrono::hours(1));
+    Trim();
+  }
+  EXPECT_FALSE(log().Find(topic));
 }
 
 std::vector<std::string> PayloadsOf(const core::RecordBatch& chunk) {

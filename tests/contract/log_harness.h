@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "broker/replicas/disk/raft_host.h"
+#include "broker/store/log/empty_logs.h"
 #include "broker/store/log/topic_store.h"
 #include "common/clock.h"
 #include "common/mutex.h"
@@ -61,6 +62,8 @@ struct LogSurroundings {
   // See DiskLogOptions.
   size_t recent_values_bytes = 32 << 20;
   HolderWatch* holders = nullptr;
+  // Of the log on one disk.
+  EmptyLogOptions empty_logs{};
   // Of a log that could not be opened.
   std::string open_error{};
 };
@@ -126,6 +129,8 @@ class LogHarness {
   std::vector<std::string> ReadAll(const Ref<const core::ReplayTopic>& topic, core::Offset from = 0,
                                    size_t bytes_max = 256 << 10);
   void Trim();
+  // Moves the clock until the topic's messages have expired and its log is forgotten.
+  void Forget(std::string_view topic);
 
  private:
   const LogKind kind_;

@@ -350,6 +350,7 @@ class ClusterNodes(ClusterCase):
         nodes = self.town("abc", nodes="a")
         refused = self.fails(1, "topic", "set", "log.>", "--replicas", "3", "--server", nodes["a"].server)
         self.assertIn("3 replicas need as many nodes, but only 1 stores replay topics", refused)
+        self.ok("cluster", "replicas", "1", "--server", nodes["a"].server)
         for name in "bc":
             self.assertIn("no topic is replicated yet", self.ok("cluster", "add", name, "--server", nodes["a"].server))
         self.ok("topic", "set", "log.>", "--replicas", "3", "--server", nodes["c"].server)

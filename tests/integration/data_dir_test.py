@@ -73,10 +73,16 @@ class Replaced(DataCase):
         self.data.mkdir()
         self.start()
         shutil.copytree(self.other, self.data, dirs_exist_ok=True)
-        eventually("it warns", lambda: "a store has appeared" in self.log())
+        self.assertEqual(self.broker.wait(PATIENCE), 1)
+        self.assertIn("copied in while it was in use", self.log())
+        shutil.rmtree(self.data)
+        self.data.mkdir()
+        self.start()
         self.data.rename(self.stage.folder / "aside")
         self.other.rename(self.data)
         self.assertEqual(self.broker.wait(PATIENCE), 1)
+        self.start()
+        self.assertEqual(self.stored(), ["old"])
 
     def test_restore_refuses_the_directory_of_a_running_broker(self):
         backup = self.stage.folder / "backup"
@@ -96,6 +102,63 @@ class Replaced(DataCase):
         self.ok("restore", backup, self.data)
         self.start()
         self.assertEqual(self.stored(), ["old"])
+
+
+class Copied(DataCase):
+    def setUp(self):
+        super().setUp()
+        self.start()
+        self.store("old")
+        self.first_epoch = self.epoch()
+        self.assertEqual(self.stage.end(self.broker), 0)
+        shutil.copytree(self.data, self.other)
+
+    def epoch(self):
+        return self.json_of("topic", "show", "log.a")["epoch"]
+
+    def test_a_copy_that_is_put_back_starts_a_new_epoch_once(self):
+        for how in ("renamed", "written over the files"):
+            with self.subTest(how=how):
+                self.setUp()
+                self.start()
+                self.store("lost")
+                self.assertEqual(self.epoch(), self.first_epoch)
+                self.stage.end(self.broker)
+                if how == "renamed":
+                    shutil.rmtree(self.data)
+                    self.other.rename(self.data)
+                else:
+                    shutil.rmtree(self.data / "store/db")
+                    shutil.copytree(self.other, self.data, dirs_exist_ok=True)
+                self.start()
+                self.assertEqual(self.stored(), ["old"])
+                epoch = self.epoch()
+                self.assertNotEqual(epoch, self.first_epoch)
+                self.assertIn("belfry adopt", self.log())
+                self.stage.end(self.broker)
+                self.start()
+                self.assertEqual(self.epoch(), epoch)
+
+    def test_an_adopted_copy_keeps_its_epochs(self):
+        shutil.rmtree(self.data)
+        self.other.rename(self.data)
+        self.assertIn("not a data directory", self.fails(1, "adopt", self.stage.folder))
+        self.assertIn("keep their epochs", self.ok("adopt", self.data))
+        self.start()
+        self.assertEqual((self.epoch(), self.stored()), (self.first_epoch, ["old"]))
+        self.assertIn("running broker", self.fails(1, "adopt", self.data))
+
+    def test_a_renamed_directory_is_no_copy(self):
+        self.data.rename(self.stage.folder / "moved")
+        self.start_broker("node.data_dir=moved", config=self.config)
+        self.assertEqual(self.epoch(), self.first_epoch)
+
+    def test_a_copy_over_an_open_store_ends_the_broker(self):
+        self.start()
+        shutil.copy(self.other / "store/origin", self.data / "store")
+        self.assertEqual(self.broker.wait(PATIENCE), 1)
+        self.start()
+        self.assertNotEqual(self.epoch(), self.first_epoch)
 
 
 class Mounted(DataCase):
@@ -175,6 +238,16 @@ class Surroundings(DataCase):
         self.start_broker(f"node.data_dir=/var/tmp/{self.stage.folder.name}-unused")
         self.assertIn("temporary directory", self.json_of("status")["warnings"][0])
         self.assertIn("temporary directory", self.log())
+
+    def test_a_service_refuses_a_directory_that_systemd_erases(self):
+        runtime = self.stage.folder / "run"
+        with mock.patch.dict(os.environ, STATE_DIRECTORY=str(self.stage.folder), RUNTIME_DIRECTORY=str(runtime)):
+            for folder in ("/var/tmp/belfry", "/tmp/belfry", runtime / "data"):
+                for words in ([], ["--check-config"]):
+                    refused = self.belfryd(*words, "--set", f"node.data_dir={folder}")
+                    self.assertEqual(refused.returncode, 1, refused)
+                    self.assertIn("which systemd erases", refused.stderr)
+            self.assertEqual(self.belfryd("--check-config", "--set", "node.data_dir=/srv/belfry").returncode, 0)
 
     def test_only_the_journal_gets_priorities(self):
         journal = self.stage.folder / "belfryd.log"

@@ -168,15 +168,24 @@ class Environment(DaemonCase):
         self.assertIn("hello", self.ok("fetch", "chat.a"))
         self.assertIn("web-1", self.ok("status"))
 
-    def test_a_reload_reports_the_messages_that_it_deletes(self):
+    def test_a_mistyped_table_deletes_nothing_and_drops_no_publish(self):
         table = '[[topics]]\nmatch = "{}"\nreplay = "disk"\n'
         runtime = {"RUNTIME_DIRECTORY": str(self.stage.folder)}
         self.start("--config", self.config(table.format("log.>")), **runtime)
         self.ok("pub", "log.a", "hello", "--ack", "stored")
         eventually("a reload deletes nothing", lambda: self.belfryd("--reload", **runtime).stdout == "reloaded\n")
-        self.config(table.format("logs.>"))
-        said = self.belfryd("--reload", **runtime).stdout
-        self.assertRegex(said, r"^reloaded\nwarning: .* deleted 1 message .*log\.a")
+        mistyped = self.config(table.format("logs.>"))
+        refused = self.belfryd("--reload", **runtime)
+        self.assertEqual(refused.returncode, 1, refused)
+        self.assertRegex(refused.stderr, r"deletes 1 message of topic log\.a; .* belfry topic delete")
+        self.ok("pub", "log.a", "again", "--ack", "stored")
+
+        self.stage.end(self.broker)
+        self.start("--config", mistyped, **runtime)
+        self.assertIn("has a log", self.fails(1, "pub", "log.a", "dropped"))
+        self.stage.end(self.broker)
+        self.start("--config", self.config(table.format("log.>")), **runtime)
+        self.assertEqual(self.ok("fetch", "log.a", "--raw"), "hello\nagain\n")
 
     def test_the_examples_of_the_manual(self):
         for page in ("configuration", "containers"):

@@ -7,7 +7,7 @@ import shutil
 import signal
 import unittest
 
-from forgetting_case import KINDS, ForgettingCase, Reader
+from forgetting_case import KINDS, Client, ForgettingCase, Reader
 from logins import table
 from processes import ROOT, eventually
 
@@ -182,6 +182,23 @@ class StoredEras(ForgettingCase):
         self.assertEqual(self.ok("fetch", "kept.again"), "kept.again again\n")
 
 
+class StoredMoves(ForgettingCase):
+    def start_all(self):
+        shutil.unpack_archive(SAMPLE.with_name("forgotten-3") / "nodes.tar.xz", self.stage.folder)
+        self.config = self.stage.folder / "a/belfry.toml"
+        nodes = []
+        for name in "abc":
+            nodes.append(self.start(name, *(node.peer for node in nodes), config=self.config, sets=(
+                f"node.data_dir={self.stage.folder}/{name}/data", f"node.runtime_dir={self.stage.folder}/{name}/run")))
+        self.use(nodes[1])
+
+    def test_forgotten_topics_that_have_moved_keep_their_epochs(self):
+        for topic, wanted in json.loads((self.stage.folder / "expected.json").read_text()).items():
+            stored = self.json_of("pub", topic, "more", "--ack", "stored")
+            self.assertEqual((stored["epoch"], stored["offset"]), (wanted["epoch"], wanted["head"]), topic)
+        self.assertNotIn("single replica", self.ok("status"))
+
+
 class Cluster(ForgettingCase):
     def start_all(self):
         ports = {name: {key: self.stage.hold_port() for key in ("grpc", "peer", "http")} for name in "abc"}
@@ -200,6 +217,51 @@ class Cluster(ForgettingCase):
         self.await_forgotten("disk.>")
         self.ok("topic", "set", "disk.>", "--replicas", "1", "--yes")
         self.assertEqual([len(reader.connect(self.client).gaps) for reader in missed + idle], [1] * 8 + [0] * 8)
+
+    def test_forgotten_topics_go_on_after_a_change_of_replicas(self):
+        self.ok("topic", "set", "disk.>", "--keys", "5")
+        leases = {topic: self.client.lease_once(topic) for topic in (f"disk.{number}" for number in range(24))}
+        for factors in ("1", "3", "13"):
+            self.await_forgotten("disk.>")
+            for replicas in factors:
+                self.ok("topic", "set", "disk.>", "--replicas", replicas, "--yes")
+            leases = {topic: self.assert_goes_on(topic, earlier) for topic, earlier in leases.items()}
+
+    def test_mirrors_learn_of_a_deletion_without_a_checkpoint(self):
+        clients = [Client(node.server) for node in self.nodes.values()]
+        self.ok("topic", "set", "memory.a", "--keys", "5")
+        for topic in ("kept.a", "memory.a"):
+            self.ok("put", topic, "k", "v")
+            mirrors = [Reader(topic, checkpoints=False, state=True).connect(client) for client in clients]
+            self.ok("topic", "delete", topic, "--yes")
+            for mirror in mirrors:
+                mirror.read_until(lambda mirror=mirror: mirror.emptied)
+                self.assertEqual(mirror.emptied, [(topic, True)])
+
+    def test_a_node_that_came_and_went_while_a_reader_was_away_gives_a_gap(self):
+        def leads(name):
+            return next((each["copies"] or {}).get("leads", 0) for each in self.of(self.node, "cluster")
+                        if each["node"] == name)
+
+        def kill_c():
+            self.nodes["c"].process.kill()
+            self.nodes["c"].process.wait()
+            eventually("the others lead all shards", lambda: leads("a") + leads("b") == 16)
+        self.ok("topic", "set", "memory.>", "--retain-age", "1h")
+        kill_c()
+        reader = Reader("memory.>").connect(self.client)
+        self.assertEqual(reader.connect(self.client).gaps, [])
+        reader.disconnect()
+        self.nodes["c"] = self.start_node("c", self.nodes["a"].peer, ports=self.nodes["c"].ports)
+        self.ok("wait", "--replicas", "--timeout", "50s")
+        self.ok("cluster", "balance")
+        eventually("c leads a shard", lambda: leads("c"))
+        topics = [f"memory.{number}" for number in range(100)]
+        self.client.publish(*topics)
+        kill_c()
+        reader.connect(self.client)
+        self.assertLess(len(reader.messages), len(topics))
+        self.assertTrue(reader.gaps)
 
     def test_a_checkpoint_with_more_stores_costs_a_single_topic_no_gap(self):
         """As the ID of an event stream with several filters has it."""

@@ -43,6 +43,23 @@ class Command(CommandCase):
         self.ok(*words, stdin=b"a\na\n")
         self.assertIn("3 ok (2 already stored)", self.ok(*words, stdin=b"a\na\nb\n"))
         self.assertEqual(self.ok("fetch", "log.a", "--raw"), "a\na\nb\n")
+        self.assertIn("2 ok (1 already stored)", self.ok(*words, stdin=b"b\nc\n"))
+        self.assertEqual(self.publish("a", "import:1"), (4, False))
+
+    def test_keys_return_with_a_restored_topic(self):
+        self.publish("tea", "k")
+        increment = ("put", "log.a", "n", "--add", "2", "--idempotency-key", "l")
+        self.ok(*increment)
+        lines = ("pub", "log.a", "--lines", "--idempotency-key", "import")
+        self.ok(*lines, stdin=b"a\na\n")
+        backup = self.stage.folder / "backup"
+        self.ok("backup", backup)
+        self.ok("topic", "delete", "log.a", "--yes")
+        self.ok("restore", backup, "--topic", "log.a")
+        self.assertEqual((self.publish("tea", "k"), self.ok(*increment)), ((0, True), "2\n"))
+        self.assertIn("2 already stored", self.ok(*lines, stdin=b"a\na\n"))
+        self.assertIn("already used", self.fails(1, "pub", "log.a", "coffee", "--idempotency-key", "k"))
+        self.assertEqual(self.json_of("topic", "show", "log.a")["head"], 4)
 
     def test_keys_return_with_their_messages_after_a_kill_and_a_restore(self):
         self.publish("tea", "k")
@@ -60,14 +77,23 @@ class Command(CommandCase):
 
 
 class StoredKeys(CommandCase):
-    def test_the_keys_of_the_sample_directory_are_honoured(self):
-        store = ROOT / "tests/integration/stores/idempotency-1"
+    def start_with(self, sample):
+        store = ROOT / "tests/integration/stores" / sample
         shutil.copytree(store, self.stage.folder, dirs_exist_ok=True)
         self.start_broker("listen.web=", config="belfry.toml")
         for words, first in json.loads((store / "expected.json").read_text())["publishes"]:
             again = self.json_of(*words)
             self.assertEqual((again["duplicate"], again["offset"], again.get("sum")),
                              (True, first["offset"], first.get("sum")))
+
+    def test_the_keys_of_the_first_sample_are_honoured(self):
+        self.start_with("idempotency-1")
+
+    def test_derived_and_chosen_keys_are_honoured(self):
+        self.start_with("idempotency-2")
+        lines = ("pub", "shop.orders", "--lines", "--idempotency-key")
+        self.assertIn("3 ok (2 already stored)", self.ok(*lines, "import", stdin=b"salt\n" * 3))
+        self.assertNotIn("already", self.ok(*lines, "chosen", stdin=b"tea\n"))
 
 
 class Http(WebCase):
@@ -100,6 +126,21 @@ class Http(WebCase):
         results = [self.post("/publish", body, Idempotency_Key="k") for _ in range(2)]
         self.assertEqual([[(each["idempotent"], each["duplicate"]) for each in result] for result in results],
                          [[(True, False), (True, False), (False, False)], [(True, True), (True, True), (False, False)]])
+
+    def test_any_part_of_an_array_can_be_sent_again(self):
+        def duplicates(*payloads):
+            body = json.dumps([{"topic": "log.a", "payload": payload} for payload in payloads])
+            return [each["duplicate"] for each in self.post("/publish", body, Idempotency_Key="k")]
+        self.assertEqual(duplicates("a", "b", "c"), [False] * 3)
+        self.assertEqual(duplicates("c", "b", "b"), [True, True, False])
+        self.assertTrue(self.post("/publish?topic=log.a", "c", Idempotency_Key="k")["duplicate"])
+        self.assertFalse(self.post("/publish?topic=log.a", "a", Idempotency_Key="k:1")["duplicate"])
+
+    def test_an_empty_key_is_an_error(self):
+        for key in ("", '""'):
+            self.assertEqual(self.ask("POST", "/publish?topic=log.a", "tea", Idempotency_Key=key)[0], 400)
+        for body in ('{"topic": "log.a", "idempotency_key": ""}', '[{"topic": "log.a", "idempotency_key": ""}]'):
+            self.assertEqual(self.ask("POST", "/publish", body)[0], 400, body)
 
     def test_only_the_header_is_ignored_where_keys_cannot_be_honoured(self):
         for topic in ("live", "memory.a"):

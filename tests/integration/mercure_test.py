@@ -129,6 +129,17 @@ class Mercure(WebCase):
         self.assertEqual(self.texts(second, 2), ["1", "2"])
         self.assertCountEqual(self.texts(pattern, 3), ["1", "2", "3"])
 
+    def test_a_repeated_update_with_an_idempotency_key_is_stored_once(self):
+        self.start(config=CONFIG.replace('replay = "memory"', 'replay = "disk"'))
+        events = self.listen([CHANNEL + "a"])
+
+        def post(data, key):
+            return self.ask("POST", HUB, form_of({"topic": [CHANNEL + "a", "live.a"], "data": data}),
+                            Content_Type="application/x-www-form-urlencoded", Authorization=f"Bearer {PUBLISHER}",
+                            Idempotency_Key=key)[0]
+        self.assertEqual([post("1", "k"), post("1", "k"), post("2", ""), post("3", "l")], [200, 200, 400, 200])
+        self.assertEqual([events.next()["data"] for _ in range(2)], ["1", "3"])
+
     def test_a_page_that_comes_back_gets_each_update_once(self):
         self.start()
         topics = [CHANNEL + "a", CHANNEL + "b"]

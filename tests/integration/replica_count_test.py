@@ -74,6 +74,88 @@ class Forming(ShardsCase):
         self.check_writes_wait_for_the_third_node()
 
 
+class Alone(ShardsCase):
+    def test_a_new_node_that_reaches_no_seed_acknowledges_nothing(self):
+        self.config.write_text("")
+        self.begin("a")
+        self.await_serving("a")
+        for ack in (broker_pb2.ACK_LEVEL_ACCEPTED, broker_pb2.ACK_LEVEL_STORED):
+            self.assertFalse(any(map(is_ok, self.publish("a", write("orders.1", ack=ack)))))
+        self.assertIn("yet to reach another node", self.nodes["a"].readiness()[1])
+        self.begin("b")
+        self.store("a", write("orders.1", ack=broker_pb2.ACK_LEVEL_ACCEPTED))
+
+
+class DefaultFactor(ShardsCase):
+    def warnings(self, name):
+        return str(self.of(self.nodes[name], "status")[0]["warnings"])
+
+    def test_a_topic_that_becomes_sync_gets_replicas_unless_a_user_chose_one(self):
+        self.begin_cluster()
+        for topic, words in ("fast.>", ()), ("own.>", ("--replicas", "1")):
+            self.insist("a", "topic", "set", topic, "--replay", "disk", "--durability", "async", *words)
+            self.store("a", write(topic.replace(">", "1")))
+            self.insist("b", "topic", "set", topic, "--durability", "sync")
+        self.assertEqual([self.replicas("c", topic) for topic in ("fast.1", "own.1")], [3, 1])
+        self.assertEqual(self.ask("c", "fetch", "fast.1", "--raw").stdout, b"v\n")
+
+    def begin_with_one_storage_node(self):
+        self.config.write_text('[cluster]\nnodes = ["a"]\n' + TOPICS)
+        self.begin("abc")
+        self.await_serving("abc")
+        self.store("a", write("log.1"))
+
+    def test_the_third_storage_node_raises_it(self):
+        self.begin_with_one_storage_node()
+        self.insist("a", "cluster", "add", "b")
+        self.assertEqual(self.replicas("a", "log.1"), 1)
+        self.assertIn("have a single replica", self.warnings("b"))
+        self.insist("b", "cluster", "add", "c")
+        self.assertEqual(self.replicas("a", "log.1"), 3)
+        self.assertNotIn("single replica", self.warnings("b"))
+        self.await_replicas()
+        self.kill("a")
+        eventually("the entry is there", lambda: self.ask("c", "get", "log.1", "k").stdout == b"v\n")
+
+    def test_a_chosen_factor_stays(self):
+        self.begin_with_one_storage_node()
+        self.insist("a", "cluster", "replicas", "1")
+        self.insist("a", "cluster", "add", "b", "c")
+        self.kill("abc")
+        self.begin("abc")
+        self.await_serving("abc")
+        self.assertEqual(self.replicas("a", "log.1"), 1)
+        self.assertNotIn("single replica", self.warnings("b"))
+
+    def test_a_disk_without_room_stops_it_and_status_says_so(self):
+        self.begin_with_one_storage_node()
+        self.kill("c")
+        self.sets.append("store.free_min=1000000GiB")
+        self.begin("c")
+        self.await_serving("c")
+        self.insist("a", "cluster", "add", "b")
+        self.assertIn(b"the disk of node c has room for", self.ask("a", "cluster", "add", "c").stderr)
+        self.assertEqual(self.replicas("a", "log.1"), 1)
+        self.assertIn("belfry cluster replicas 3", self.warnings("a"))
+
+
+class Copies(ShardsCase):
+    def test_a_copied_node_keeps_its_replicas_and_resets_only_its_own_logs(self):
+        self.begin_cluster()
+        self.insist("a", "topic", "set", "one.>", "--replay", "disk", "--replicas", "1")
+        self.store("a", write("log.1"), write("one.1"))
+        before = {topic: self.show("a", topic) for topic in ("log.1", "one.1")}
+        self.kill("abc")
+        for name in "abc":
+            original = self.data_dir(name).rename(self.stage.folder / f"{name}-original")
+            shutil.copytree(original, self.data_dir(name))
+        self.begin_cluster()
+        for topic, shown in before.items():
+            self.insist("b", "fetch", topic)
+            self.assertEqual(self.ask("b", "fetch", topic, "--raw").stdout, b"v\n")
+            self.assertEqual(self.show("b", topic)["epoch"] == shown["epoch"], topic == "log.1", topic)
+
+
 class LostSettings(ShardsCase):
     def setUp(self):
         super().setUp()
@@ -103,7 +185,7 @@ class LostSettings(ShardsCase):
         eventually("the file is back", self.settings_file("a").exists)
         eventually("a has no complaint", lambda: "shared-settings" not in self.nodes["a"].readiness()[1])
 
-    def check_a_node_waits_for_the_others(self, knows_storage_nodes):
+    def check_a_node_waits_for_the_others(self):
         self.begin("a")
         self.await_serving("a")
         self.assertIn("shared-settings is missing", self.nodes["a"].readiness()[1])
@@ -113,8 +195,8 @@ class LostSettings(ShardsCase):
         done = self.ask("a", "pub", "live", "continues")
         self.assertEqual(self.next_event(reader)["payload"], "continues")
         # Without the storage nodes, it cannot tell whether the topic is still live.
-        self.assertEqual(done.returncode, int(knows_storage_nodes), done)
-        self.assertEqual(b"may or may not" in done.stderr, knows_storage_nodes, done)
+        self.assertEqual(done.returncode, 1, done)
+        self.assertIn(b"may or may not", done.stderr)
         # A restart does not make it forget that it lacks the file.
         self.kill("a")
         self.begin("a")
@@ -127,7 +209,7 @@ class LostSettings(ShardsCase):
         self.config.write_text(NODES)
         self.fill_and_kill_cluster()
         self.settings_file("a").unlink()
-        self.check_a_node_waits_for_the_others(knows_storage_nodes=True)
+        self.check_a_node_waits_for_the_others()
 
     def test_with_seeds_a_damaged_file_is_moved_aside(self):
         self.config.write_text('[log]\nlevel = "info"\n')
@@ -138,7 +220,7 @@ class LostSettings(ShardsCase):
             self.begin("a")
             self.await_serving("a")
         file.rename(self.stage.folder / "damaged")
-        self.check_a_node_waits_for_the_others(knows_storage_nodes=False)
+        self.check_a_node_waits_for_the_others()
 
     def test_a_node_without_topic_settings_resets_nothing(self):
         self.fill_and_kill_cluster()

@@ -160,6 +160,18 @@ class RestoredTopics(CommandCase):
         self.ok("topic", "set", topic, "--retain-age", "1s", "--yes")
         eventually("its messages expire", lambda: not self.payloads(topic))
 
+    def test_an_expired_entry_comes_back_as_history_only(self):
+        self.ok("topic", "set", "log.>", "--keys", "10")
+        for value in "one", "two":
+            self.ok("put", "log.a", "text", value, "--ttl", "200ms")
+        eventually("the entry expires", lambda: not self.entries("log.a"))
+        self.ok("put", "log.a", "stays", "three")
+        history = self.payloads("log.a")
+        self.save()
+        self.delete("log.a")
+        self.restore("log.a")
+        self.assertEqual((self.payloads("log.a"), self.entries("log.a")), (history, {"stays": "three"}))
+
     def test_a_topic_without_messages_was_not_deleted(self):
         self.ok("topic", "set", "log.>", "--keys", "10")
         for topic in ("log.changed", "log.emptied", "log.deleted"):

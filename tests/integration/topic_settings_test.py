@@ -127,10 +127,24 @@ class TopicSettings(CommandCase):
         self.assertEqual(self.answer(b"y", "shop.orders", "--retain-messages", "1")[1], 0)
         self.assert_has("shop.orders", retain_messages=1)
 
-    def test_a_wider_filter_replaces_a_narrower_one_on_a_terminal_too(self):
+    def test_a_wider_filter_goes_beneath_a_narrower_one_on_a_terminal_too(self):
         self.set("shop.*", "--retain-messages", "1000")
+        self.ok("pub", "shop.old.orders", "x", "--count", "2", "--ack", "stored")
         self.assertEqual(self.answer(b"y", "shop.>", "--retain-messages", "1")[1], 0)
-        self.assert_has("shop.orders", retain_messages=1)
+        for _ in range(2):
+            self.assert_has("shop.orders", retain_messages=1000, floor=0)
+            self.assert_has("shop.old.orders", retain_messages=1)
+            self.restart()
+
+    def test_shortening_a_narrower_table_or_an_overlapping_filter_needs_yes(self):
+        self.set("*.orders", "--retain-bytes", "1GiB")
+        for words, kept in ((("shop.>", "--retain-messages", "1"), "the table shop.cache"),
+                            (("shop.*", "--retain-bytes", "1KiB"), "the rule *.orders")):
+            self.assertIn(kept, self.fails(2, "topic", "set", *words))
+        self.assert_has("shop.cache", retain_messages=50)
+        self.assert_has("shop.orders", retain_bytes=1 << 30, floor=0)
+        self.set("shop.>", "--retain-messages", "1", "--yes")
+        self.assert_has("shop.cache", retain_messages=1)
 
     def own_settings(self):
         return [[self.json_of("topic", "show", topic)[name] for name in (

@@ -75,7 +75,7 @@ belfry_python_tests(
   redis_tools reference_docs regions shared_connection start_pages state_page store_formats strangers tls_page
   topic_delete topic_settings unix_sockets users users_page values values_in_cluster waiting web_bodies web_listener
   web_resume_cluster why)
-belfry_script_test(data_dir /usr/bin/python3 tests/integration/data_dir_test.py Replaced Opening Surroundings)
+belfry_script_test(data_dir /usr/bin/python3 tests/integration/data_dir_test.py Replaced Copied Opening Surroundings)
 belfry_script_test(python_grpc /usr/bin/python3 tests/integration/python_grpc_smoke.py)
 foreach(test metrics shows stopped_reader)
   belfry_script_test(${test} tests/integration/${test}_test.sh)

@@ -32,6 +32,7 @@ namespace belfry::core {
 class Broker;
 class CommitDispatcher;
 class GroupRequests;
+class PeerNews;
 class ReplayCatalog;
 
 struct Node {
@@ -81,6 +82,8 @@ struct Node {
   // reactor 0. Both are set before the first broker runs.
   std::atomic<bool> is_quiet{false};
   std::function<void()> end_quiet;
+  // None: this node has no peers. Confined to reactor 0.
+  PeerNews* peers = nullptr;
   // None: this node has no replay topics. Set before the first broker runs.
   ReplayCatalog* replay = nullptr;
   // None: this node has no groups. Set before the first broker runs.

@@ -23,7 +23,7 @@ constexpr uint32_t kAckReplicated = 3;
 constexpr size_t kOwnHeadersBytesMax = 12 << 10;
 
 bool RequiresIdempotency(const wire::PublishView& publish) {
-  return !publish.idempotency_key.empty() && !publish.idempotency_optional;
+  return publish.has_idempotency_key() && !publish.idempotency_optional;
 }
 
 // `topic` is null for a live message.
@@ -55,10 +55,10 @@ ErrorCode Ingress::CheckPublish(const wire::PublishView& publish, const Publishe
     return ErrorCode::kPayloadTooLarge;
   // What the topic supports may be unknown.
   if (topic != nullptr && topic->error != ErrorCode::kNone) return topic->error;
-  if (!publish.idempotency_key.empty()) {
+  if (publish.has_idempotency_key()) {
     if (!HonoursIdempotencyKeys(topic)) {
       if (RequiresIdempotency(publish)) return ErrorCode::kNoIdempotency;
-    } else if (publish.idempotency_key.size() > kIdempotencyKeyBytesMax) {
+    } else if (!IdempotencyKey::IsValid(publish)) {
       return ErrorCode::kBadIdempotencyKey;
     }
   }
@@ -222,9 +222,12 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
        outcome.error == ErrorCode::kNoIdempotency)) {
     outcome.error = ErrorCode::kOwnerAway;
   }
-  // Workers have the right to publish to their group's state, but only through their requests.
-  if (replay && entry->keeps_values && publish.topic.starts_with(kGroupStatePrefix) &&
-      publisher.guard != nullptr &&
+  // Workers have the right to publish to their group's state, but only through their requests. A
+  // restored key may be another user's.
+  const bool needs_administer =
+      replay && (!publish.restored_key.empty() ||
+                 (entry->keeps_values && publish.topic.starts_with(kGroupStatePrefix)));
+  if (needs_administer && publisher.guard != nullptr &&
       !publisher.guard->Authorize(Right::kAdminister, {FilterKind::kLiteral, publish.topic})) {
     outcome.error = ErrorCode::kPermissionDenied;
   }
@@ -247,9 +250,9 @@ PublishOutcome Ingress::Take(const wire::PublishView& publish, const Publisher& 
 
 bool Ingress::MayHaveLog(const wire::PublishView& publish) {
   const Node& node = context_.node;
-  if (!node.knows_storage_nodes.load(std::memory_order_relaxed)) return false;
   // Consumer groups give their topics replay without waiting for all nodes.
-  const bool is_of_groups = IsGroupTopic(publish.topic);
+  const bool is_of_groups =
+      node.knows_storage_nodes.load(std::memory_order_relaxed) && IsGroupTopic(publish.topic);
   if (!is_of_groups && context_.IsInformed()) return false;
   if (IsHidden(publish.topic) || IsLiveRequest(publish)) return false;
   return is_of_groups || !node.replay->IsDeclaredLive(publish.topic);
@@ -310,11 +313,10 @@ PublishOutcome Ingress::Gather(const wire::PublishView& publish, const Publisher
   stamp.publisher = principal;
   stamp.budget = &context_.node.memory;
   Append& append = AppendFor(topic.topic);
-  if (!publish.idempotency_key.empty() && HonoursIdempotencyKeys(&topic)) {
+  if (publish.has_idempotency_key() && HonoursIdempotencyKeys(&topic)) {
     const std::string_view user = Mutated(Mutant::kIdempotencyKeyWithoutUser) ? "" : principal;
-    append.idempotency_keys.push_back(
-        {.record = static_cast<uint32_t>(append.records.size()),
-         .name = IdempotencyKey::NameOf(user, publish.idempotency_key)});
+    append.idempotency_keys.emplace_back(IdempotencyKey::Of(user, publish)).record =
+        static_cast<uint32_t>(append.records.size());
   }
   append.records.push_back(Record::Encode(publish, stamp));
   std::vector<SequenceRun>& runs = append.sequences;

@@ -124,6 +124,17 @@ class CommitListener {
       OnCommits(std::move(*all));
     };
   }
+  // Calls `done`, on any thread, when the commits that were handed on so far have reached their
+  // subscribers' nodes, or are known there to be lost.
+  virtual void AwaitDelivery(const std::function<void()>& done) { done(); }
+  // A log with key-value entries was deleted, after its last commit was handed on.
+  virtual void OnDeleted(const std::string& /*topic*/) {}
+};
+
+// For a store without subscribers.
+class NoCommitListener final : public CommitListener {
+ public:
+  void OnCommits(std::vector<Commit>) override {}
 };
 
 // Of a read of a far log: within the 4 MiB that stock gRPC clients take in one message.

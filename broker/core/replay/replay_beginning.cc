@@ -94,8 +94,10 @@ ReplayBeginning BeginningOfLater(const ReplayTopic& topic, const KnownStores& st
   if (!known) return InAnUnknownStore(topic, stores);
   AddRemoved(topic, *known, beginning);
   const uint64_t sequence = known->kind == Landmark::Kind::kCommit ? known->value : 0;
+  // Of a forgotten topic that has moved, `last` is as late as `since` was in the former store.
+  const bool is_judged = topic.forgotten() && known->kind == Landmark::Kind::kCommitBefore;
   const bool may_miss_older =
-      unread && !beginning.TellsLoss(floor) && topic.removed().since > sequence;
+      unread && !is_judged && !beginning.TellsLoss(floor) && topic.removed().since > sequence;
   if (may_miss_older) beginning.gap = Gap::OfUnknownRetention(topic.name(), topic.epoch(), floor);
   return beginning;
 }

@@ -92,6 +92,8 @@ class ReplayCatalog {
     std::optional<Coverage> coverage{};
     // What may be missing and has no log in `topics`, as of after the logs were looked for.
     std::vector<Forgotten> forgotten{};
+    // Only if the filter matches in-memory topics that fail over.
+    std::vector<Takeover> takeovers{};
     // Those of the stores that keep matching topics by the settings.
     std::vector<uint64_t> serving{};
     // Of a page: logs whose topics come after this one may be missing. Empty: the page is the last.

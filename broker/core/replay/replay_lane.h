@@ -168,6 +168,7 @@ class ReplayLane final : public KeyedLane {
   void OnLogsBack(std::string_view node_id) {
     if (MayRead(node_id)) OnHintsMissed();
   }
+  void OnLogDeleted(const std::string& topic);
 
   // There is something to send.
   bool ready() const { return resolved_ && !queue_.empty(); }
@@ -305,6 +306,8 @@ class ReplayLane final : public KeyedLane {
   void TellUnlisted(const Listing& listing);
   // One gap for all that may have been in logs of which the listing has only evidence.
   void TellLostLogs(const Listing& listing);
+  // Whether an in-memory store that the checkpoint does not name may have come and gone since.
+  bool MayHaveMissedStore(const Listing& listing) const;
   // Asks by name for a topic with a position or a cursor that a listing lacks.
   void LookUp(const std::string& topic, const Ref<const ReplayTopic>& log, bool was_sure = false);
   void OnLookedUp(const std::string& topic, const Ref<const ReplayTopic>& log, bool was_sure,
@@ -433,6 +436,8 @@ class ReplayLane final : public KeyedLane {
   std::unique_ptr<Review> waiting_;
   // Logs that were lost up to here are accounted for.
   std::vector<StorePosition> reviewed_;
+  // They are those of a listing, not those that the reader has resumed with.
+  bool has_reviewed_ = false;
   // The reader may lack messages from before as_of_, and no complete listing has shown which.
   bool has_backlog_ = false;
   // A checkpoint is due at the next tick; the listing for one has been asked for.

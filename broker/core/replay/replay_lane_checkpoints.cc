@@ -125,7 +125,7 @@ void ReplayLane::HurryCheckpoint() {
 
 bool ReplayLane::OnCheckpointDue() {
   const bool was_hurried = std::exchange(hurried_, false);
-  // The position of a single topic does not grow, but a mirror must learn of a deletion.
+  // The position of a single topic does not grow, but a mirror may have missed a deletion.
   const bool is_needed = was_hurried || !HasExactPosition();
   if (!is_needed && !start_.values) return false;
   PlanCheckpoint(/*was_useful=*/false);
@@ -138,6 +138,7 @@ bool ReplayLane::OnCheckpointDue() {
 void ReplayLane::BeginReview(const Listing& listing) {
   if (!listing.complete()) return;
   reviewed_.clear();
+  has_reviewed_ = true;
   for (const StorePosition& one : listing.committed) {
     if (SequenceOf(reviewed_, one.store)) continue;
     reviewed_.push_back({one.store, SequenceOf(listing.committed, one.store).value_or(0)});

@@ -7,6 +7,7 @@
 //     no log for a position or a cursor        a reset of that topic
 //     a store's summary, or its loss mark      one gap without topics
 //     a store of the checkpoint is missing     the same
+//     a shard's former leader is missing       the same
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -50,9 +51,35 @@ void ReplayLane::TellLostLogs(const Listing& listing) {
   }
   is_lost = is_lost || (ShowsReplacedStore(listing, checkpoint, expected) &&
                         !Mutated(Mutant::kMissingStoreIgnored));
+  is_lost = is_lost || (!is_first && MayHaveMissedStore(listing));
   if (!is_lost && !is_expired) return;
   begins_with_gap_ = begins_with_gap_ || !resolved_;
   PushItem(Gap::OfUnknownCount(is_lost ? GapCause::kTopicReset : GapCause::kRetention));
+}
+
+bool ReplayLane::MayHaveMissedStore(const Listing& listing) const {
+  const bool lacks_leader = std::ranges::any_of(listing.takeovers, [&](const Takeover& one) {
+    return one.commit > SequenceOf(reviewed_, one.store).value_or(0) &&
+           !SequenceOf(listing.committed, one.from);
+  });
+  if (lacks_leader) return true;
+  // A reader of a wildcard can begin while an owner is down, which may restart before it resumes.
+  const ReplayCatalog& catalog = lanes_.catalog();
+  if (has_reviewed_ || start_.at != ReplayStart::At::kResume || !catalog.shared() ||
+      filter_.kind == FilterKind::kLiteral) {
+    return false;
+  }
+  const auto is_unknown = [this](uint64_t store) {
+    return IsMemoryStore(store) && !SequenceOf(reviewed_, store);
+  };
+  return std::ranges::any_of(listing.serving, is_unknown) &&
+         catalog.PlacementOf(filter_).replicas.contains(1);
+}
+
+void ReplayLane::OnLogDeleted(const std::string& topic) {
+  const Cursor* const cursor = Find(topic);
+  if (start_.values && cursor != nullptr && refused_ == ErrorCode::kNone)
+    LookUp(topic, cursor->topic);
 }
 
 void ReplayLane::TellVanished(const std::string& topic, const Position& hint) {

@@ -100,20 +100,31 @@ void ReplayLanes::OnLogsAway(std::string_view node_id) {
   for (ReplayLane* const lane : InOrder(lanes_)) lane->OnLogsAway(node_id);
 }
 
-ReplayLanes::Readers ReplayLanes::ReadersOf(std::string_view topic) const {
-  Readers readers;
+std::vector<ReplayLane*> ReplayLanes::MayRead(std::string_view topic) const {
+  std::vector<ReplayLane*> lanes;
   for (const uint64_t hash : {kPatterns, HashOf({FilterKind::kLiteral, topic})}) {
     for (auto at = by_topic_.lower_bound({hash, 0}); at != by_topic_.end() && at->first == hash;
          ++at) {
-      const ReplayLane& lane = *Find(at->second);
-      const std::optional<uint64_t> behind = lane.Behind(topic);
-      if (!behind) continue;
-      ++readers.count;
-      if (*behind <= readers.behind) continue;
-      readers.behind = *behind;
-      readers.slowest = lane.owner().id();
-      readers.client_id = lane.owner().client_id();
+      lanes.push_back(Find(at->second));
     }
+  }
+  return lanes;
+}
+
+void ReplayLanes::OnLogDeleted(const std::string& topic) {
+  for (ReplayLane* const lane : MayRead(topic)) lane->OnLogDeleted(topic);
+}
+
+ReplayLanes::Readers ReplayLanes::ReadersOf(std::string_view topic) const {
+  Readers readers;
+  for (const ReplayLane* const lane : MayRead(topic)) {
+    const std::optional<uint64_t> behind = lane->Behind(topic);
+    if (!behind) continue;
+    ++readers.count;
+    if (*behind <= readers.behind) continue;
+    readers.behind = *behind;
+    readers.slowest = lane->owner().id();
+    readers.client_id = lane->owner().client_id();
   }
   return readers;
 }

@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/core/node/broker_context.h"
 #include "broker/core/node/session_directory.h"
@@ -76,6 +77,7 @@ class ReplayLanes {
   // Tells all lanes that a storage node is back, so that they read what they missed, or is away.
   void OnLogsBack(std::string_view node_id);
   void OnLogsAway(std::string_view node_id);
+  void OnLogDeleted(const std::string& topic);
 
   // The number of lanes with a cursor in a topic, and the lane that lags most.
   struct Readers {
@@ -89,6 +91,8 @@ class ReplayLanes {
 
  private:
   ReplayLane* Find(uint64_t key) const;
+  // Returns the lanes of this topic, and all lanes that have a pattern.
+  std::vector<ReplayLane*> MayRead(std::string_view topic) const;
 
   const BrokerContext& context_;
   absl::flat_hash_map<uint64_t, ReplayLane*> lanes_;

@@ -62,6 +62,16 @@ struct Forgotten {
   bool is_loss_mark() const { return last.time_unix_us == 0; }
 };
 
+// A node has begun to lead a shard, whose in-memory topics were in another store until then. If
+// that store does not answer, nobody knows what it had.
+struct Takeover {
+  // The node's in-memory store, and its commit sequence at the takeover.
+  uint64_t store = 0;
+  uint64_t commit = 0;
+  // The former leader's in-memory store; 0: it is unknown.
+  uint64_t from = 0;
+};
+
 // Where a log was before it moved to the store that it is in now.
 struct Moved {
   // 0: it has not moved.
@@ -96,11 +106,11 @@ class ReplayTopic final : public RefCounted {
 
   const Moved& moved() const {
     static constexpr Moved kNever;
-    return origin_ ? origin_->moved : kNever;
+    return !pending() && origin_ ? origin_->moved : kNever;
   }
   // The oldest first.
   std::span<const PastEpoch> past() const {
-    return origin_ ? std::span<const PastEpoch>(origin_->past) : std::span<const PastEpoch>();
+    return !pending() && origin_ ? origin_->past : std::span<const PastEpoch>();
   }
   // Up to which offset this log has the messages of that earlier epoch. None: it is not its own.
   std::optional<Offset> EndOf(Epoch earlier) const {
@@ -184,7 +194,8 @@ class ReplayTopic final : public RefCounted {
     RaiseFloor(head.offset, removed);
   }
   void MoveAway(bool away = true) const { moved_away_.store(away, std::memory_order_release); }
-  // These two before anybody else has it.
+  // These three before anybody else has it, or while it is pending.
+  void SetBegin(Offset begin) const { begin_.store(begin, std::memory_order_release); }
   void SetMoved(const Moved& moved) const {
     if (moved.store != 0) MutableOrigin().moved = moved;
   }

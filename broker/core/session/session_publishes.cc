@@ -22,7 +22,7 @@ bool SessionPublishes::Note(const wire::PublishView& publish, const PublishOutco
   through_ = outcome.sequence;
   if (outcome.pending && !Mutated(Mutant::kToldBeforeCommit)) {
     pending_.Add(outcome.sequence);
-    if (publish.want_outcome || !publish.idempotency_key.empty()) {
+    if (publish.want_outcome || publish.has_idempotency_key()) {
       outcomes_wanted_.Add(outcome.sequence);
     }
     return false;

@@ -140,6 +140,7 @@ void AnswerLook(const NodeSources& sources, OverviewBoard& board,
     case peer::v1::LookQuestion::kLeaving:
     case peer::v1::LookQuestion::kRemains:
     case peer::v1::LookQuestion::kMove:
+    case peer::v1::LookQuestion::kDeleted:
     case peer::v1::LookQuestion::ABOUT_NOT_SET:
       return reply({});
   }

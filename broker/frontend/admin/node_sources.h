@@ -85,6 +85,9 @@ struct NodeSources {
   std::function<void(const v1::ChangeNodesRequest& request,
                      std::function<void(StatusOr<std::vector<std::string>>)> done)>
       change_nodes;
+  // The number of storage nodes if the default replication factor is 1 and nobody chose that;
+  // otherwise 0.
+  std::function<size_t()> unreplicated_nodes = [] { return size_t{0}; };
   // See v1::ChangeNodesResponse::pinned_replicas.
   std::function<std::string()> pinned_replicas = [] { return std::string(); };
   // Recovers topics that have lost too many copies; as above.

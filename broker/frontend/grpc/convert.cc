@@ -22,6 +22,7 @@ StatusCode StatusCodeOf(ErrorCode reason) {
     case ErrorCode::kVersionMismatch:
     case ErrorCode::kStaleIncarnation:
     case ErrorCode::kNoReplay:
+    case ErrorCode::kLogNotServed:
     case ErrorCode::kNoKeys:
       return StatusCode::kFailedPrecondition;
     case ErrorCode::kHelloTimeout:

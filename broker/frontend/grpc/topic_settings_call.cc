@@ -145,7 +145,6 @@ void EnsureTopics(const ServiceContext& context, v1::SetTopicRequest request,
     return responder.Fail(InvalidArgument("EnsureTopics never resets or deletes; use SetTopic"));
   }
   request.set_protect_messages(true);
-  request.set_declaration(true);
   const StatusOr<v1::SetTopicRequest> as_rule = WithGlobAsRule(request);
   if (!as_rule.ok()) return responder.Fail(as_rule.status());
   const StatusOr<store::TopicChange> change = api::ChangeOf(*as_rule);
@@ -199,15 +198,17 @@ void ChangeNodes(const ServiceContext& context, const v1::ChangeNodesRequest& re
   }
   Log(context, "change of replica nodes requested", request, *responder.call());
   using Nodes = StatusOr<std::vector<std::string>>;
+  const bool has_few = request.has_add() && context.unreplicated_nodes() < 3;
   context.change_nodes(
       request, AtHome<v1::ChangeNodesResponse, Nodes>(
                    context.broker(responder.call()->reactor()), responder,
-                   [&context](const Nodes& nodes,
-                              const rpc::Responder<v1::ChangeNodesResponse>& out) {
+                   [&context, has_few](const Nodes& nodes,
+                                       const rpc::Responder<v1::ChangeNodesResponse>& out) {
                      if (!nodes.ok()) return out.Fail(nodes.status());
                      v1::ChangeNodesResponse response;
                      response.mutable_nodes()->Assign(nodes->begin(), nodes->end());
                      response.set_pinned_replicas(context.pinned_replicas());
+                     response.set_may_replicate(has_few && context.unreplicated_nodes() >= 3);
                      out.Answer(response);
                    }));
 }

@@ -10,6 +10,7 @@
 
 #include "broker/api/admission.h"
 #include "broker/api/batch.h"
+#include "broker/api/request_key.h"
 #include "broker/frontend/pusher/channel_facts.h"
 #include "broker/frontend/pusher/json.h"
 #include "broker/frontend/pusher/occupancy.h"
@@ -122,6 +123,9 @@ class ApiRequest final : public belfry::http::Handler {
     }
     const auto triggers = ReadTriggers(arrival_.request.body, is_batch);
     if (!triggers.ok()) return Refuse(triggers.status());
+    auto key = api::RequestKey::OfHeaders(arrival_.request.headers);
+    if (!key.ok()) return Refuse(key.status());
+    key->SetSeries(is_batch);
     Questions questions;
     for (const Trigger& trigger : *triggers) {
       for (const std::string& channel : trigger.channels) {
@@ -144,10 +148,11 @@ class ApiRequest final : public belfry::http::Handler {
       headers.Add(kEventHeader, trigger.name);
       if (!trigger.except.empty()) headers.Add(kExceptHeader, trigger.except);
       for (const std::string& channel : trigger.channels) {
-        batch_->Add({.topic = EventTopicOf(app_->id, channel, *ChannelType::Of(channel)),
-                     .payload = trigger.data,
-                     .key = {},
-                     .headers = headers.view()});
+        const std::string topic = EventTopicOf(app_->id, channel, *ChannelType::Of(channel));
+        wire::PublishView event = {
+            .topic = topic, .payload = trigger.data, .key = {}, .headers = headers.view()};
+        key->Apply(event);
+        batch_->Add(event);
       }
     }
     if (std::ranges::any_of(questions, [](const auto& each) { return each.wanted.any(); })) {
@@ -287,7 +292,10 @@ class ApiRequest final : public belfry::http::Handler {
     Refuse(status, MessageOf(why));
   }
   void Fail(ErrorCode error) {
-    const int status = error == ErrorCode::kPayloadTooLarge ? 413 : IsRetryable(error) ? 503 : 400;
+    const int status = error == ErrorCode::kPayloadTooLarge        ? 413
+                       : error == ErrorCode::kIdempotencyKeyReused ? 422
+                       : IsRetryable(error)                        ? 503
+                                                                   : 400;
     Refuse(status, fmt::format("{}: {}", ErrorCodeName(error), ErrorCodeText(error)));
   }
 

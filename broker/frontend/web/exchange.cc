@@ -32,6 +32,8 @@ int StatusOf(ErrorCode error) {
     case ErrorCode::kOwnerLost:
     case ErrorCode::kStoreDamaged:
       return 500;
+    case ErrorCode::kLogNotServed:
+      return 503;
     default:
       return IsRetryable(error) ? 503 : 400;
   }

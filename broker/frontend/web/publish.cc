@@ -67,13 +67,6 @@ StatusOr<Messages> Read(const Request& request, const Query& query, size_t heade
                           [&](size_t bytes) { return admission.Add(bytes + shared_bytes); });
 }
 
-// The IETF's draft puts the key in quotes, and most clients do not.
-std::string_view IdempotencyHeaderOf(const Request& request) {
-  const std::string_view key = request.Header("idempotency-key");
-  const bool is_quoted = key.size() > 2 && key.starts_with('"') && key.ends_with('"');
-  return is_quoted ? key.substr(1, key.size() - 2) : key;
-}
-
 class JsonPublishing final : public Publishing {
  public:
   JsonPublishing(Requester& requester, bool is_list, bool has_key)
@@ -136,17 +129,17 @@ class JsonPublishing final : public Publishing {
 
 std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request,
                                   const Query& query) {
-  const std::string_view header_key = IdempotencyHeaderOf(request);
+  const auto header_key = api::RequestKey::OfHeaders(request.headers);
+  if (!header_key.ok()) return Refuse(requester, header_key.status());
   if (query.parameters().size() == 1 && query.Has("topic")) {
     auto publishing =
-        std::make_unique<JsonPublishing>(requester, /*is_list=*/false, !header_key.empty());
+        std::make_unique<JsonPublishing>(requester, /*is_list=*/false, !header_key->empty());
     const bool is_answered = publishing->Take({.topic = query.parameters().front().second,
                                                .payload = request.body,
                                                .key = {},
                                                .headers = {},
-                                               .ack = v1::ACK_LEVEL_ACCEPTED,
-                                               .idempotency_optional = true,
-                                               .idempotency_key = header_key});
+                                               .ack = v1::ACK_LEVEL_ACCEPTED},
+                                              *header_key);
     return is_answered ? nullptr : std::move(publishing);
   }
   const size_t attributes_bytes_max = requester.broker().limits().attributes_bytes_max;
@@ -157,7 +150,7 @@ std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request,
   auto messages = Read(request, query, attributes_bytes_max, requester.admission());
   if (!messages.ok()) return Refuse(requester, messages.status());
   auto publishing =
-      std::make_unique<JsonPublishing>(requester, messages->is_list, !header_key.empty());
+      std::make_unique<JsonPublishing>(requester, messages->is_list, !header_key->empty());
   const auto complete = [&query](v1::Publish& message) {
     for (const auto& [name, text] : query.parameters()) {
       // Read has checked them.
@@ -167,10 +160,10 @@ std::unique_ptr<Exchange> Publish(Requester& requester, const Request& request,
       message.set_ack(v1::ACK_LEVEL_ACCEPTED);
     }
   };
-  const RequestKey key = {.text = query.Find("idempotency_key").value_or(header_key),
-                          .is_optional = !query.Has("idempotency_key"),
-                          .is_numbered = messages->is_list};
-  if (publishing->Take(std::move(messages->all), complete, key)) return nullptr;
+  const auto url_key = query.Find("idempotency_key");
+  api::RequestKey key = url_key ? api::RequestKey(*url_key, /*is_optional=*/false) : *header_key;
+  key.SetSeries(messages->is_list);
+  if (publishing->Take(std::move(messages->all), std::move(key), complete)) return nullptr;
   return publishing;
 }
 

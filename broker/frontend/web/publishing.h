@@ -13,19 +13,10 @@
 
 #include "belfry/v1/broker.pb.h"
 #include "broker/api/batch.h"
+#include "broker/api/request_key.h"
 #include "broker/frontend/web/exchange.h"
 
 namespace belfry::frontend::web {
-
-// The idempotency key of a whole request, for those of its messages that have none.
-struct RequestKey {
-  // Empty: the request has no key.
-  std::string_view text{};
-  // See wire::PublishView::idempotency_optional.
-  bool is_optional = false;
-  // Message N, counted from 1, gets the key TEXT:N.
-  bool is_numbered = false;
-};
 
 // Parses a form that holds a message.
 StatusOr<Query> ReadForm(std::string_view body, api::Admission& admission);
@@ -34,11 +25,10 @@ class Publishing : public Exchange {
  public:
   // Publishes `messages`. Returns false if the answer has to wait for results. `complete` adds the
   // fields that all messages share; they may be large, so it runs on one message at a time.
-  bool Take(std::vector<v1::Publish> messages,
-            const std::function<void(v1::Publish&)>& complete = nullptr,
-            const RequestKey& key = {});
+  bool Take(std::vector<v1::Publish> messages, api::RequestKey key,
+            const std::function<void(v1::Publish&)>& complete = nullptr);
   // The same for one message.
-  bool Take(const wire::PublishView& message);
+  bool Take(wire::PublishView message, api::RequestKey key);
 
  protected:
   explicit Publishing(Requester& requester) : requester_(requester), batch_(requester.caller()) {}

@@ -42,11 +42,13 @@ peer::v1::LookLeaving QuestionFor(const store::TopicStore& log, uint32_t place, 
   question.set_group(place);
   if (!ShardMap::IsHome(from)) question.set_from(from);
   question.set_rules(wanted);
+  question.set_all_rows(true);
   for (const store::MovingLog& begun : log.Arriving()) {
     peer::v1::LeavingLog& one = *question.add_begun();
     one.set_topic(begun.name);
     one.set_epoch(begun.epoch);
     one.set_next(begun.next);
+    one.set_copied_keys(begun.copied_keys);
     if (begun.name != last.topic()) continue;
     one.set_producer(last.producer());
     one.set_value(last.value());
@@ -386,8 +388,10 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
   std::vector<store::MovingLog> whole;
   size_t moved = 0;
   uint64_t left = 0;
+  std::string forgotten_after;
   while (places_.at(place).led) {
     peer::v1::LookLeaving question = QuestionFor(log, place, from, wanted, last);
+    question.set_forgotten_after(forgotten_after);
     for (const store::MovingLog& each : whole) {
       peer::v1::LeavingLog& one = *question.add_moved();
       one.set_topic(each.name);
@@ -401,7 +405,7 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
       return false;
     }
     if (answer->wait()) return false;
-    if (!whole.empty() && answer->left() >= left) {
+    if (!whole.empty() && left != 0 && answer->left() >= left) {
       OnFetchFailed(
           place, from,
           fmt::format(
@@ -410,7 +414,8 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
       return false;
     }
     left = answer->left();
-    if (left == 0) {
+    forgotten_after = answer->forgotten_after();
+    if (left == 0 && forgotten_after.empty()) {
       if (moved != 0) {
         lines_.Info(
             "moved topics after a settings change",
@@ -419,6 +424,8 @@ bool ArrivingLogs::Fetch(store::TopicStore& log, uint32_t place, uint32_t from, 
       return true;
     }
     Serve(place, Served::kNot);
+    whole.clear();
+    if (answer->rows().empty()) continue;
     auto arrived = log.Import(answer->rows(), SettingsNow());
     if (!arrived.ok()) {
       if (arrived.status().code() != StatusCode::kUnavailable) {

@@ -3,7 +3,7 @@
 // The source of log moves. Hands over logs from this node's own store, or from a shard that it
 // leads, when the settings assign them to another place. The destination pulls them
 // (arriving_logs.h). A log is sealed before its last rows are sent, and deleted once the
-// destination reports that it has all of them.
+// destination reports that it has all of them. The rows of forgotten topics follow the last log.
 //
 // Threads: Thread-safe, but calls of Answer must not overlap; Answer blocks on the stores.
 // Ownership: the constructor's arguments outlive the object.

@@ -47,6 +47,9 @@ void LogRequest::Encode() {
     peer::v1::LogIdempotencyKey& told = *asked.add_idempotency_keys();
     told.set_record(key.record);
     told.set_name(key.name.data(), key.name.size());
+    told.set_is_chosen(key.is_chosen);
+    if (key.alias) told.set_alias(key.alias->data(), key.alias->size());
+    if (key.restored) told.set_restored(key.restored->Encode());
   }
   bytes = request.SerializeAsString();
   append = {};

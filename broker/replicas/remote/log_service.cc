@@ -154,11 +154,16 @@ Status LogService::OnAppend(const peer::v1::LogsRequest& request) {
   if (count != static_cast<uint64_t>(append.records_size()) || count == 0) return Malformed();
   std::vector<core::IdempotencyKey>& keys = wanted.idempotency_keys;
   for (const peer::v1::LogIdempotencyKey& told : append.idempotency_keys()) {
-    core::IdempotencyKey key{.record = told.record()};
+    core::IdempotencyKey key{.record = told.record(),
+                             .is_chosen = told.is_chosen(),
+                             .restored = wire::RestoredKey::Decode(told.restored())};
     const bool is_in_order =
         key.record < count && (keys.empty() || key.record > keys.back().record);
     if (!is_in_order || told.name().size() != key.name.size()) return Malformed();
     std::ranges::copy(told.name(), key.name.begin());
+    if (told.alias().size() == key.name.size()) {
+      std::ranges::copy(told.alias(), key.alias.emplace().begin());
+    }
     keys.push_back(key);
   }
   const auto is_large = [](const std::string& bytes) {
@@ -380,6 +385,12 @@ LogsAnswer LogService::NextPart() {
     one.set_commit(forgotten.last.commit);
     one.set_time_unix_us(forgotten.last.time_unix_us);
     one.set_since(forgotten.since);
+  }
+  for (const core::Takeover& takeover : std::exchange(listed.listing.takeovers, {})) {
+    peer::v1::LogListing::Takeover& one = *told.add_takeovers();
+    one.set_store(takeover.store);
+    one.set_commit(takeover.commit);
+    one.set_from(takeover.from);
   }
   if (const auto coverage = std::exchange(listed.listing.coverage, std::nullopt)) {
     told.mutable_coverage()->set_shards(coverage->shards);

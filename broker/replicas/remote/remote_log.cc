@@ -314,6 +314,9 @@ void RemoteLog::List(FilterView filter, const core::ReplayCatalog::Query& query,
         for (const peer::v1::LogListing::Forgotten& one : part.forgotten()) {
           all->forgotten.push_back({one.store(), {one.commit(), one.time_unix_us()}, one.since()});
         }
+        for (const peer::v1::LogListing::Takeover& one : part.takeovers()) {
+          all->takeovers.push_back({one.store(), one.commit(), one.from()});
+        }
         for (const peer::v1::LogListing::Log& log : part.logs()) {
           all->topics.push_back(HandleOf(log));
         }

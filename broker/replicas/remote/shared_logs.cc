@@ -255,6 +255,7 @@ void SharedLogs::ListFormerStores(const Filter& topic, const Query& query,
       if (node_id != options_.node_id || keeps_logs_) {
         std::ranges::copy_if(part.committed, std::back_inserter(all.committed), counts);
         std::ranges::copy_if(part.forgotten, std::back_inserter(all.forgotten), counts);
+        std::ranges::copy_if(part.takeovers, std::back_inserter(all.takeovers), counts);
       }
       if (--gathering->missing == 0) done(std::move(all));
     };
@@ -278,6 +279,7 @@ void SharedLogs::ListOneEverywhere(const Filter& topic, const Query& query,
       if (!core::SequenceOf(own.committed, store.store)) own.committed.push_back(store);
     }
     own.forgotten.insert(own.forgotten.end(), others.forgotten.begin(), others.forgotten.end());
+    own.takeovers.append_range(others.takeovers);
     done(std::move(own));
   };
   // A checkpoint must not pass what a new leader commits after the log was looked for.
@@ -365,6 +367,7 @@ void SharedLogs::OnPart(Gathering& gathering, const std::string& node_id,
       all.AddMemorySince(part.memory_since_unix_us);
     }
     all.forgotten.insert(all.forgotten.end(), part.forgotten.begin(), part.forgotten.end());
+    all.takeovers.append_range(part.takeovers);
   }
   all.EndPageAt(part.page_through);
   gathering.parts[node_id] = {.error = part.error, .coverage = part.coverage};

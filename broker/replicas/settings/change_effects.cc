@@ -31,6 +31,7 @@ StatusOr<store::TopicChange> ChangeIn(const peer::v1::LookSettings& what) {
   auto change = api::ChangeOf(what.change());
   if (!change.ok()) return change;
   change->whole = !what.partial();
+  change->overrides_narrower = !what.change().declaration();
   if (what.default_replicas()) change->replicas_source = store::ReplicasSource::kDefault;
   return change;
 }
@@ -48,6 +49,12 @@ StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
   const auto change = ChangeIn(what);
   if (!change.ok()) return change.status();
   return store::Changed(rules, *change);
+}
+
+std::string OverriddenRules(const store::TopicRules& before, const peer::v1::LookSettings& what) {
+  if (!what.change().wildcard()) return "";
+  const auto next = Changed(before, what);
+  return next.ok() ? store::OverriddenRules(before, *next, *ChangeIn(what)) : "";
 }
 
 bool MovesLogs(const SettingsExchange& settings, const store::TopicRules& before,

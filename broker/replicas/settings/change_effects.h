@@ -27,6 +27,8 @@ inline FilterView TopicsOf(const v1::SetTopicRequest& request) {
 StatusOr<store::TopicRules> Changed(const store::TopicRules& rules,
                                     const peer::v1::LookSettings& what);
 
+// See store::OverriddenRules.
+std::string OverriddenRules(const store::TopicRules& before, const peer::v1::LookSettings& what);
 // Whether the change moves logs to or from shards, or needs shards that may not exist yet.
 bool MovesLogs(const SettingsExchange& settings, const store::TopicRules& before,
                const peer::v1::LookSettings& what);

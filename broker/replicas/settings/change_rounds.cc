@@ -12,6 +12,7 @@
 #include "broker/core/node/mutant.h"
 #include "broker/replicas/settings/settings_changes.h"
 #include "broker/replicas/settings/storage_node_rules.h"
+#include "broker/store/settings/losses.h"
 
 namespace belfry::replicas {
 namespace {
@@ -251,14 +252,16 @@ void SettingsChanges::OnVerdict(const Pointer& change) {
   const bool resets_nothing = refusal.code() == StatusCode::kNotFound && change->topic.reset();
   if (resets_nothing && Overtake(*change)) return Finish(change, ResultOf(*change));
   if (!refusal.ok()) return Finish(change, refusal);
-  if (!answers.losses.empty()) {
-    return Finish(
-        change,
-        Aborted(fmt::format(
-            "{}{}; {}", kDeletes, fmt::join(answers.losses, ", and "),
-            change->kind == Kind::kFile
-                ? "back up and delete these topics first, or undo the change of their tables"
-                : "set delete_messages to allow it")));
+  std::vector<std::string> losses = answers.losses;
+  if (std::string overridden = OverriddenRules(*change->based_on, change->what);
+      !overridden.empty()) {
+    losses.push_back(std::move(overridden));
+  }
+  if (!losses.empty()) {
+    return Finish(change, Aborted(fmt::format("{}{}; {}", kDeletes, fmt::join(losses, ", and "),
+                                              change->kind == Kind::kFile
+                                                  ? store::kTablesAdvice
+                                                  : "set delete_messages to allow it")));
   }
   if (const std::string why = Lacking(*change); !why.empty()) return Retry(change, why);
   if (change->state == State::kConfirming) return Make(change);

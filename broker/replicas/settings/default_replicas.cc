@@ -21,6 +21,10 @@ using store::ReplicasSource;
 using store::RuleLayers;
 using store::TopicRules;
 
+bool IsAsync(const TopicSettings& settings) {
+  return store::Consistent(settings).durability == Durability::kAsync;
+}
+
 class DefaultFollower {
  public:
   // With `assumes_consent`, settings also change where that may go against a user's choice.
@@ -66,9 +70,13 @@ class DefaultFollower {
 
     std::set<uint64_t> inherited;
     bool is_covered = true;
+    bool ends_async = false;
     for (const RuleLayers::Layer* layer : below) {
-      if (layer->values.replay == ReplayKind::kDisk) inherited.insert(layer->values.replicas);
-      is_covered = is_covered && layer->values.replay == ReplayKind::kDisk;
+      // The single replica of an async rule is nobody's choice.
+      const bool has_factor = layer->values.replay == ReplayKind::kDisk && !IsAsync(layer->values);
+      if (has_factor) inherited.insert(layer->values.replicas);
+      is_covered = is_covered && has_factor;
+      ends_async = ends_async || (IsAsync(layer->values) && set.Sets(store::field::kDurability));
     }
     uint64_t wanted = is_covered && inherited.size() == 1 ? *inherited.begin() : replicas_;
     if (now.durability == Durability::kAsync) {
@@ -76,7 +84,7 @@ class DefaultFollower {
       if (is_pinned || !is_covered || inherited.size() != 1 || wanted == 1) return;
       wanted = 1;
     } else if (!is_pinned) {
-      if (is_covered || !set.Sets(store::field::kReplay)) return;
+      if (is_covered || !(set.Sets(store::field::kReplay) || ends_async)) return;
       // A factor here would also override the different factor of a narrower rule.
       inherited.erase(wanted);
       if (!inherited.empty() ? !assumes_consent_ : wanted == now.replicas) return;
@@ -97,6 +105,44 @@ TopicRules::RunTime WithDefaultReplicas(const TopicRules& rules,
                                         const std::vector<store::FilterSettings>& tables,
                                         uint64_t replicas) {
   return DefaultFollower(replicas, /*assumes_consent=*/false).Apply(rules, tables);
+}
+
+bool EndsAsync(const TopicRules& rules, const store::TopicChange& change) {
+  if (change.durability != Durability::kSync || change.replicas ||
+      change.replay.value_or(ReplayKind::kDisk) != ReplayKind::kDisk) {
+    return false;
+  }
+  const std::vector<TopicSettings> all =
+      change.is_filter ? rules.Within(change.name) : std::vector{rules.For(change.name).settings};
+  // In-memory topics lose their messages when they move.
+  const bool has_memory = std::ranges::contains(all, ReplayKind::kMemory, &TopicSettings::replay);
+  if (std::ranges::none_of(all, IsAsync) || (has_memory && !change.replay)) return false;
+  std::vector<PartialSettings> deciding = rules.run_time().PartsOf(change.name, change.is_filter);
+  for (const store::FilterPart& part : rules.run_time().filters) {
+    const RuleFilter wider = RuleFilter::Of(part.match);
+    if (change.is_filter ? wider.Covers(RuleFilter::Of(change.name)) : wider.Matches(change.name)) {
+      deciding.push_back(part.set);
+    }
+  }
+  const auto first = std::ranges::find_if(
+      deciding, [](const PartialSettings& set) { return set.Sets(store::field::kReplicas); });
+  return first == deciding.end() || first->replicas_source != ReplicasSource::kUser;
+}
+
+std::string DescribeSingleReplicas(const TopicRules& rules,
+                                   const std::vector<store::FilterSettings>& tables,
+                                   size_t storage_nodes) {
+  TopicRules raised = rules;
+  raised.SetConfiguration(tables);
+  raised.SetRunTime(DefaultFollower(3, /*assumes_consent=*/true).Apply(rules, tables));
+  if (raised.PlacementDigest() == rules.PlacementDigest() && raised.topics() == rules.topics()) {
+    return "";
+  }
+  return fmt::format(
+      "persistent topics have a single replica, and lose their messages with one disk. {}, or "
+      "belfry cluster replicas 1 to keep that",
+      storage_nodes < 3 ? "Run belfry cluster add until there are three storage nodes"
+                        : "Run belfry cluster replicas 3");
 }
 
 std::string DescribePinnedReplicas(const TopicRules& rules, uint64_t replicas, bool only_fewer) {

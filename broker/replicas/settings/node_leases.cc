@@ -32,6 +32,28 @@ constexpr Duration kFirstLeasePatience = std::chrono::seconds(2);
 void NodeLeases::Join(cluster::Mesh& mesh) {
   mesh_ = &mesh;
   Publish();
+  EndTurn();
+}
+
+bool NodeLeases::FindsNoStorage() const {
+  bool has_met = false;
+  for (const auto& [node_id, member] : nodes_.members()) {
+    if (!member.connected() || member.service.version() == 0) continue;
+    if (!member.service.homes().empty()) return false;
+    has_met = true;
+  }
+  const auto is_own = [this](const cluster::SeedAddresses& seed) {
+    return !seed.addresses.empty() && std::ranges::all_of(seed.addresses, [this](const auto& one) {
+      return mesh_->membership().SeedNode(one) == node_.node_id;
+    });
+  };
+  return has_met || node_.seeds == 0 || (!seeds_.empty() && std::ranges::all_of(seeds_, is_own));
+}
+
+void NodeLeases::EndTurn() {
+  if (knows_cluster_ || (settings_.homes().empty() && !FindsNoStorage())) return;
+  knows_cluster_ = true;
+  Publish();
 }
 
 bool NodeLeases::grants() const {
@@ -47,7 +69,8 @@ bool NodeLeases::is_removed() const {
 void NodeLeases::Publish() {
   core::Node& node = mesh_->node();
   const bool knows_storage = !settings_.homes().empty();
-  const bool needs_none = !knows_storage || grants() || Mutated(Mutant::kInformedWithoutLease);
+  const bool needs_none =
+      (knows_storage ? grants() : knows_cluster_) || Mutated(Mutant::kInformedWithoutLease);
   node.informed_until = needs_none ? Duration::max() : leased_until_;
   node.knows_storage_nodes = knows_storage;
   const bool is_alone = settings_.nodes() == std::vector{node_.node_id};
@@ -75,9 +98,10 @@ void NodeLeases::Leave() {
 
 void NodeLeases::Tick() {
   const Instant now = node_.clock.Now();
+  EndTurn();
   if (settings_.homes().empty()) {
     // Hold a short lease in advance, so that publishers do not notice the bootstrap.
-    if (serves_) Extend(Now() + kShortLease);
+    if (serves_ && knows_cluster_) Extend(Now() + kShortLease);
     return;
   }
   if (settings_.refuses() && leased_until_ != Duration()) End();
@@ -285,7 +309,8 @@ std::string NodeLeases::problem() const {
   const std::vector<std::string> missing =
       nodes_.missing({.stopped_storage = true, .members = false});
   const std::string fix =
-      missing.empty() ? "it is asking the storage nodes"
+      !knows_cluster_   ? "it has yet to reach another node of cluster.seeds"
+      : missing.empty() ? "it is asking the storage nodes"
       : settings_.local().met()
           ? fmt::format("restore its link to {}", fmt::join(missing, ", "))
           : fmt::format(

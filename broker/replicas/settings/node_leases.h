@@ -11,6 +11,9 @@
 //     each node, every 3 s ── digest ─▶ storage node: lists it durably; grants if digests are equal
 //     granted by a majority: 50 minutes; by one: 10 s. The list keeps the node for an hour.
 //
+// A cluster without storage nodes has no replay topics, and grants no leases. A node that has seeds
+// knows that its cluster is of this kind only once another node has said so.
+//
 // A node that an operator has removed may be switched off at any time. It uses each lease for only
 // kBriefLease, so changes stop waiting for it a few seconds after its last request.
 //
@@ -30,6 +33,7 @@
 
 #include "belfry/peer/v1/peer.pb.h"
 #include "broker/cluster/mesh.h"
+#include "broker/cluster/seed_addresses.h"
 #include "broker/replicas/settings/participants.h"
 #include "broker/replicas/settings/settings_exchange.h"
 
@@ -43,7 +47,9 @@ class NodeLeases {
       : settings_(settings), nodes_(nodes), node_(settings.options()) {}
 
   void Join(cluster::Mesh& mesh);
+  void SetSeeds(std::vector<cluster::SeedAddresses> seeds) { seeds_ = std::move(seeds); }
   void Tick();
+  void EndTurn();
   void FillService(peer::v1::Service& service) const { service.set_lease_ended(ended_); }
   // Call when the node starts to serve clients.
   void OnReady() { serves_ = true; }
@@ -73,6 +79,8 @@ class NodeLeases {
     std::set<std::string> granted{};
   };
 
+  // Whether another node, or the lack of any other seed, shows that there are no storage nodes.
+  bool FindsNoStorage() const;
   bool grants() const;
   bool informed() const;
   Duration Now() const { return node_.clock.SinceBoot(); }
@@ -100,6 +108,9 @@ class NodeLeases {
   const Participants& nodes_;
   const SettingsExchange::Options& node_;
   cluster::Mesh* mesh_ = nullptr;
+  std::vector<cluster::SeedAddresses> seeds_;
+  // The node knows the storage nodes, or FindsNoStorage has been true.
+  bool knows_cluster_ = false;
   bool serves_ = false;
   bool leaving_ = false;
   // The last renewal that has ended (see peer::v1::LeaseHolder). The current renewal is ended_ + 1.

@@ -12,6 +12,7 @@
 
 #include "broker/api/topic_settings.h"
 #include "broker/replicas/remote/wanted_placement.h"
+#include "broker/replicas/settings/default_replicas.h"
 #include "broker/replicas/settings/storage_node_rules.h"
 #include "common/topic/group_topics.h"
 
@@ -104,6 +105,7 @@ void SettingsChanges::AdoptZones() {
 }
 
 void SettingsChanges::Change(v1::SetTopicRequest request, Done done) {
+  request.set_declaration(true);
   node_.post([this, request = std::move(request), done = std::move(done)] {
     AddTopicChange(request, done, std::nullopt);
   });
@@ -324,7 +326,7 @@ StatusOr<bool> SettingsChanges::Plan(SettingChange& change) const {
     if ((*next)->copies() == 0) return true;
     change.what.set_default_replicas(true);
     const auto now = node_.topics.rules();
-    return (*next)->copies() != settings_.copies() ||
+    return (*next)->copies() != settings_.copies() || settings_.has_one_copy_by_default() ||
            !Changed(*now, change.what)->SameAtRunTime(*now);
   }
   if (WouldPinSingleReplica(change.topic)) {
@@ -508,6 +510,9 @@ v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
     request.mutable_settings()->set_replicas(static_cast<uint32_t>(copies));
     return request;
   };
+  const bool has_nodes = settings_.copies() <= settings_.nodes().size();
+  const StatusOr<store::TopicChange> change = api::ChangeOf(request);
+  if (has_nodes && change.ok() && EndsAsync(rules, *change)) return with(settings_.copies());
   const v1::TopicSettings& settings = request.settings();
   const auto kind = ReplayKindOf(settings.replay());
   const bool begins = kind.value_or(ReplayKind::kNone) != ReplayKind::kNone &&
@@ -525,7 +530,7 @@ v1::SetTopicRequest SettingsChanges::WithCopies(v1::SetTopicRequest request,
   } else if (rules.ReplayOf(request.topic()) == kind) {
     return request;
   }
-  return settings_.copies() > settings_.nodes().size() ? request : with(settings_.copies());
+  return has_nodes ? with(settings_.copies()) : request;
 }
 
 bool SettingsChanges::WouldPinSingleReplica(const v1::SetTopicRequest& request) const {

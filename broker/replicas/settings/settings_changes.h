@@ -40,12 +40,14 @@ class SettingsChanges {
 
   void Join(cluster::Mesh& mesh);
   void Tick();
+  void EndTurn() { leases_.EndTurn(); }
   void FillService(peer::v1::Service& service) const;
   // Call when the node starts to serve clients.
   void OnReady();
   // Gives up this node's lease. Call it when the node has no clients left and is about to leave.
   void Leave() { leases_.Leave(); }
   void SetSeeds(std::vector<cluster::SeedAddresses> seeds) {
+    leases_.SetSeeds(seeds);
     bootstrap_.SetSeeds(std::move(seeds));
   }
   // Handles a peer's request: a forwarded change, a step of a change, a lease or a settings fetch.

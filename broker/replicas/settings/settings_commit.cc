@@ -43,7 +43,7 @@ Status SettingsExchange::CheckLogs(const store::TopicRules& next, const Consent&
       } else if (now.replay == ReplayKind::kDisk && wanted.replay == ReplayKind::kDisk) {
         losses.AddShrinking(store, *log, now, wanted, consent.to_shrink);
       } else if (now.replay == ReplayKind::kDisk && !consent.AllowsDeleting(log->name())) {
-        losses.Add(*log);
+        losses.Add(*log, consent.is_of_tables);
       }
     });
   };

@@ -291,11 +291,22 @@ uint64_t SettingsExchange::copies() const {
   return settings_.copies();
 }
 
+bool SettingsExchange::has_one_copy_by_default() const {
+  MutexLock lock(mutex_);
+  return settings_.copies() == 1 && !settings_.copies_chosen();
+}
+
 std::string SettingsExchange::PinnedReplicas(bool only_fewer) const {
   const uint64_t digest = digest_;
   if (const MutexLock lock(mutex_); only_fewer && pinned_.first == digest) return pinned_.second;
   if (copies() > nodes().size()) return "";
-  std::string text = DescribePinnedReplicas(*options_.topics.rules(), copies(), only_fewer);
+  const auto rules = options_.topics.rules();
+  // Until the tables of the file are in effect, nothing says which factors they have asked for.
+  const bool is_single = only_fewer && has_one_copy_by_default();
+  if (is_single && !file_in_effect()) return "";
+  std::string text = is_single ? DescribeSingleReplicas(*rules, FileWith(kDefaultReplicationFactor),
+                                                        nodes().size())
+                               : DescribePinnedReplicas(*rules, copies(), only_fewer);
   if (const MutexLock lock(mutex_); only_fewer) pinned_ = {digest, text};
   return text;
 }

@@ -101,7 +101,9 @@ class SettingsExchange {
   uint64_t copies() const;
   // See peer::v1::RemovedNodes.
   std::vector<std::string> removed() const;
-  // See DescribePinnedReplicas.
+  // Whether the default replication factor is 1, and nobody chose that.
+  bool has_one_copy_by_default() const;
+  // See DescribePinnedReplicas and, with `only_fewer`, DescribeSingleReplicas.
   std::string PinnedReplicas(bool only_fewer) const;
   // See SharedSettings::awaits_copies.
   bool awaits_copies() const;

@@ -286,6 +286,7 @@ void SharedSettings::ChangeRules(const peer::v1::SharedRules& rules, const By& b
   const peer::v1::SharedRules before = shared_rules();
   rules_ = rules;
   if (rules.copies() == 0) rules_->set_copies(before.copies());
+  if (before.copies_chosen()) rules_->set_copies_chosen(true);
   if (rules.nodes().empty()) *rules_->mutable_nodes() = before.nodes();
   if (rules.homes().empty()) *rules_->mutable_homes() = before.homes();
   if (!rules.has_zones() && before.has_zones()) *rules_->mutable_zones() = before.zones();

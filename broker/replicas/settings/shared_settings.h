@@ -103,6 +103,7 @@ class SharedSettings {
   void Found(const std::vector<std::string>& homes, InitialReplication copies, const By& by);
   // The default replication factor of persistent topics.
   uint64_t copies() const { return rules_ && rules_->copies() != 0 ? rules_->copies() : 1; }
+  bool copies_chosen() const { return rules_ && rules_->copies_chosen(); }
   // Whether the cluster began before the files' [[topics]] were in effect, and their topics have
   // waited for replicas instead of starting single-replica logs.
   bool awaits_copies() const { return rules_ && rules_->awaits_copies(); }

@@ -29,6 +29,7 @@ Rules WithCopies(uint64_t copies, const SettingsExchange& settings, const Config
   peer::v1::SharedRules next =
       SharedRulesOf(settings.file_in_effect() ? settings.FileWith(copies) : settings.rules());
   next.set_copies(static_cast<uint32_t>(copies));
+  next.set_copies_chosen(true);
   return std::optional(next);
 }
 

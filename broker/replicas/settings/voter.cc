@@ -7,7 +7,6 @@
 
 #include "broker/cluster/looks.h"
 #include "broker/replicas/settings/change_effects.h"
-#include "broker/store/settings/losses.h"
 
 namespace belfry::replicas {
 namespace {
@@ -47,9 +46,8 @@ Status Voter::CheckSettings(const peer::v1::LookSettings& what) const {
   const auto before = node_.topics.rules();
   const StatusOr<store::TopicRules> rules = Changed(*before, what);
   if (!rules.ok()) return rules.status();
-  const auto consent = what.has_change()
-                           ? SettingsExchange::Consent::Of(*ChangeIn(what))
-                           : SettingsExchange::Consent{.to_shrink = store::kTablesMayShrink};
+  const auto consent = what.has_change() ? SettingsExchange::Consent::Of(*ChangeIn(what))
+                                         : SettingsExchange::Consent::OfTables();
   const std::vector<std::string> now = settings_.nodes();
   const std::vector<std::string> next = what.rules().nodes().empty() ? now : NextNodesOf(what);
   // Until this node knows the storage nodes, it has no replicas to check.

@@ -30,12 +30,6 @@ constexpr size_t kGroupStateBytesMax = size_t{16} << 30;
 // The approximate size of one write to the new store.
 constexpr size_t kRowsBytes = 8 << 20;
 
-// Ignores commits, because there are no subscribers during a restore.
-class NoListener final : public core::CommitListener {
- public:
-  void OnCommits(std::vector<core::Commit>) override {}
-};
-
 // Returns the directories of the backup's stores, shards first. Empty if there is only store/db.
 StatusOr<std::set<std::string>> FindParts(const std::string& data_dir) {
   std::set<std::string> parts;
@@ -90,9 +84,23 @@ Status MoveLogs(TopicStore& from, TopicStore& to, std::vector<std::string>& dama
   return rows.empty() ? Status() : to.Import(rows, settings).status();
 }
 
+Status MoveForgotten(TopicStore& from, TopicStore& to) {
+  const auto settings = [](std::string_view) { return core::TopicSettings(); };
+  const ForgottenSearch all = {.prefixes = {""}, .settings_if_leaving = settings};
+  std::string after;
+  do {
+    std::string rows;
+    // Without its row, a topic merely starts again at offset 0.
+    if (!from.ExportForgotten(all, kRowsBytes, after, rows).ok()) return {};
+    if (rows.empty()) continue;
+    if (Status written = to.Import(rows, settings).status(); !written.ok()) return written;
+  } while (!after.empty());
+  return {};
+}
+
 Status MergeStores(const std::string& data_dir, const std::set<std::string>& parts,
                    const Clock& clock, observability::Log& log, std::vector<std::string>& damage) {
-  NoListener listener;
+  core::NoCommitListener listener;
   const auto open = [&](const std::string& folder) {
     return DiskLog::Open({.directory = folder, .ballast = 0}, listener, clock, log);
   };
@@ -104,6 +112,7 @@ Status MergeStores(const std::string& data_dir, const std::set<std::string>& par
     const auto from = open(data_dir + "/" + part);
     if (!from.ok()) return from.status();
     if (Status moved = MoveLogs(**from, **whole, damage); !moved.ok()) return moved;
+    if (Status moved = MoveForgotten(**from, **whole); !moved.ok()) return moved;
   }
   const std::string path = fmt::format("{}/{}", data_dir, kGroupStateFile);
   const auto groups = ReadWholeFile(path, kGroupStateBytesMax);

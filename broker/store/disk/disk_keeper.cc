@@ -172,9 +172,12 @@ bool DiskKeeper::RemoveExpiredBatch() {
                                             .Get(rocksdb::ReadOptions(), store_.state(),
                                                  ValueKey(value.topic, value.offset), &row)
                                             .ok();
-    if (!has_value) stale.push_back(value.row);
+    if (!has_value || !value.is_removable) {
+      stale.push_back(value.row);
+      continue;
+    }
     // A log that is still arriving gets its removals when it is whole.
-    if (!has_value || !topic) continue;
+    if (!topic) continue;
     core::Append& append = removals[value.topic];
     append.topic = topic->handle;
     append.removes_values = true;
@@ -334,7 +337,7 @@ Offset DiskKeeper::FloorFor(DiskTopic& topic, const core::TopicSettings& setting
     if (!oldest_us) *readable = false;
     if (oldest_us && *oldest_us < before_us) {
       raise(&wanted, reader_.FirstBatch(topic, floor, head, [&](const BatchHead& batch) {
-        return StoredAt(topic, batch) >= before_us;
+        return topic.StoredAt(batch, times_) >= before_us;
       }));
     }
   }
@@ -346,25 +349,18 @@ Offset DiskKeeper::FloorFor(DiskTopic& topic, const core::TopicSettings& setting
   return std::min(wanted, enough);
 }
 
-int64_t DiskKeeper::StoredAt(const DiskTopic& topic, const BatchHead& batch) const {
-  if (batch.base >= topic.handle->moved().end) {
-    return times_.StoredAt(batch.commit, batch.time_unix_us);
-  }
-  return batch.time_unix_us - topic.moved_ahead_us;
-}
-
 bool DiskKeeper::HasOlderThan(const DiskTopic& topic, Duration age) const {
   const Offset floor = topic.handle->floor();
   if (floor >= topic.handle->head()) return false;
   const std::optional<BatchHead> oldest = reader_.HeadAt(topic, floor);
-  return !oldest || StoredAt(topic, *oldest) < times_.NowMicros() - Micros(age);
+  return !oldest || topic.StoredAt(*oldest, times_) < times_.NowMicros() - Micros(age);
 }
 
 std::optional<int64_t> DiskKeeper::OldestOf(DiskTopic& topic) {
   if (topic.oldest_us == 0) {
     const std::optional<BatchHead> oldest = reader_.HeadAt(topic, topic.handle->floor());
     if (!oldest) return std::nullopt;
-    topic.oldest_us = StoredAt(topic, *oldest);
+    topic.oldest_us = topic.StoredAt(*oldest, times_);
   }
   return topic.oldest_us;
 }

@@ -99,8 +99,6 @@ class DiskKeeper final : private KeeperThread::Keeper {
   // What is removed with this floor, in whose batch `first` it stands; none: nothing is left.
   core::Removed RemovedBelow(const DiskTopic& topic, core::Offset floor,
                              const std::optional<BatchHead>& first);
-  // By the retention clock.
-  int64_t StoredAt(const DiskTopic& topic, const BatchHead& batch) const;
   // When the batch with the floor was written; none: it cannot be read.
   std::optional<int64_t> OldestOf(DiskTopic& topic);
   void Write(const std::vector<Trimmed>& trimmed);

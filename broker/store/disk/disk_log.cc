@@ -18,6 +18,7 @@
 #include "broker/store/disk/store_opening.h"
 #include "broker/store/entries/holder_watch.h"
 #include "broker/store/log/chunk.h"
+#include "broker/store/rocks/row_kinds.h"
 #include "common/random_id.h"
 
 namespace belfry::store {
@@ -69,12 +70,17 @@ class RocksLog final : public DiskLog {
   void FollowPlacement(const Placement& placement) override {
     forgotten_->FollowPlacement(*writer_, placement, RandomId());
   }
+  void EndEra() override { forgotten_->EndEra(*writer_, RandomId()); }
   void DeleteForgotten(std::string_view name, Done done) override { Erase(name, std::move(done)); }
   void Trim(Done done) override { keeper_->Trim(std::move(done)); }
   bool Seal(std::string_view name, Done done) override;
   void Reopen(std::string_view name) override;
   Status Export(std::string_view name, size_t bytes_max, MovingPlace& place,
                 std::string& rows) override;
+  bool has_forgotten() const override { return forgotten_->any(); }
+  Status ExportForgotten(const ForgottenSearch& search, size_t bytes_max, std::string& after,
+                         std::string& rows) override;
+  void DropForgotten(std::vector<std::string> names, Done done) override;
   StatusOr<std::vector<MovingLog>> Import(std::string_view rows,
                                           const SettingsFor& settings) override;
   std::vector<MovingLog> Arriving() const override;
@@ -106,8 +112,8 @@ class RocksLog final : public DiskLog {
   // The topic's log, if it has one, and its row among the forgotten.
   void Erase(std::string_view name, Done done);
   MovingAround Moving() {
-    return {*rocks_,  store_.id, topics_, arriving_, changed_,
-            *recent_, *writer_,  *times_, *face_,    last_topic_id_};
+    return {*rocks_,     store_.id, life_,    topics_, arriving_, changed_,      *recent_,
+            *forgotten_, *reader_,  *writer_, *times_, *face_,    last_topic_id_};
   }
 
   DiskLogOptions options_;
@@ -121,6 +127,7 @@ class RocksLog final : public DiskLog {
   DiskCounters own_counters_;
   DiskCounters& counters_ = options_.counters == nullptr ? own_counters_ : *options_.counters;
   std::atomic<uint64_t> last_topic_id_{0};
+  const uint64_t life_ = RandomId();
   OpenedStore store_;
   RocksStore* rocks_ = nullptr;
   core::MessageLog* face_ = this;
@@ -309,14 +316,8 @@ void RocksLog::DropLog(const Ref<DiskTopic>& topic, RowEraser& rows) {
   const uint64_t id = topic->id();
   // The topic id is never reused, so that no other topic finds this topic's rows.
   batch.Put(rocks_->state(), SliceOf(kTopicKey), EncodeNumber(kTopicKey, last_topic_id_.load()));
-  DropRows(rows, id);
+  EraseRows(rows, id, RowKind::Erased::kWithLog);
   DropValues(topic, rows);
-  if (topic->handle->moved().store != 0) {
-    batch.Delete(rocks_->state(), MovedKey(id));
-    batch.Delete(rocks_->state(), MovedAheadKey(id));
-  }
-  if (topic->sealed) batch.Delete(rocks_->state(), SealedKey(id));
-  if (topic->handle->floor() != 0) batch.Delete(rocks_->state(), RemovedKey(id));
 }
 
 // On the writer's thread no append can come between the check and the removal.
@@ -394,6 +395,7 @@ bool RocksLog::Delete(std::string_view name, Done done) {
 void RocksLog::Erase(std::string_view name, Done done) {
   const Ref<DiskTopic> topic = forgotten_->Delete(name);
   if (topic) topic->handle->Die();
+  const bool had_entries = topic && topic->handle->values() != 0 && !topic->handle->moved_away();
   // All of it at once, so that a crash leaves either everything or nothing.
   writer_->Erase(
       [this, topic, name = std::string(name)](rocksdb::WriteBatch& batch) {
@@ -402,12 +404,13 @@ void RocksLog::Erase(std::string_view name, Done done) {
         forgotten_->Erase(batch, name);
       },
       /*sync=*/true,
-      [this, topic, name = std::string(name), done = std::move(done)] {
+      [this, topic, had_entries, name = std::string(name), done = std::move(done)] {
         // Whether it is gone only the next leader knows. Who asked hears that this one leads no
         // more.
         if (writer_->stepped_down()) return;
         forgotten_->OnWritten(name);
         if (topic) keeper_->Reclaim(topic);
+        if (had_entries) listener_.OnDeleted(name);
         if (done) done();
       });
 }
@@ -453,6 +456,20 @@ Status RocksLog::Export(std::string_view name, size_t bytes_max, MovingPlace& pl
   const Status exported = ExportLog(Moving(), *topic, bytes_max, place, rows);
   // As in ReadValuesNow.
   return writer_->stepped_down() ? Unavailable("another node is the leader") : exported;
+}
+
+Status RocksLog::ExportForgotten(const ForgottenSearch& search, size_t bytes_max,
+                                 std::string& after, std::string& rows) {
+  const Status exported = ExportForgottenRows(Moving(), search, bytes_max, after, rows);
+  return writer_->stepped_down() ? Unavailable("another node is the leader") : exported;
+}
+
+void RocksLog::DropForgotten(std::vector<std::string> names, Done done) {
+  writer_->Change(
+      [this, names = std::move(names)](rocksdb::WriteBatch& batch) {
+        for (const std::string& name : names) forgotten_->Erase(batch, name);
+      },
+      /*sync=*/true, std::move(done));
 }
 
 StatusOr<std::vector<MovingLog>> RocksLog::Import(std::string_view rows,
@@ -510,6 +527,7 @@ std::vector<MovingLog> RocksLog::Arriving() const {
   for (const DiskTopics::Entry& entry : arriving_.All()) {
     const ReplayTopic& log = *entry.topic->handle;
     logs.push_back({.name = log.name(), .epoch = log.epoch(), .next = log.head()});
+    if (entry.topic->copied_keys) logs.back().copied_keys = *entry.topic->copied_keys;
   }
   return logs;
 }

@@ -39,6 +39,8 @@ struct DiskLogOptions {
   std::function<uint64_t()> random{};
   // Asked by Open alone. None: all may.
   MayGoOn may_go_on{};
+  // The directory is a copy (origin_file.h), and its original may have gone on.
+  bool is_copy = false;
   // Learns of held values; outlives the log. None: they stay.
   HolderWatch* holders = nullptr;
   // A group's log keeps a sixteenth of them.

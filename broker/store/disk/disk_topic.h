@@ -9,11 +9,14 @@
 #include <atomic>
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "broker/core/replay/replay_topic.h"
+#include "broker/store/disk/storage_times.h"
 #include "broker/store/entries/value_sizes.h"
 #include "broker/store/log/due_topics.h"
 #include "broker/store/log/topic_table.h"
@@ -42,6 +45,12 @@ struct DiskTopic final : RefCounted {
     return handle->epoch();
   }
 
+  // By the retention clock.
+  int64_t StoredAt(const BatchHead& batch, const StorageTimes& times) const {
+    return batch.base < handle->moved().end ? batch.time_unix_us - moved_ahead_us
+                                            : times.StoredAt(batch.commit, batch.time_unix_us);
+  }
+
   void UpdateBytes() const {
     handle->SetBytes(bytes_committed.load(std::memory_order_relaxed) -
                      floor_bytes.load(std::memory_order_relaxed));
@@ -65,6 +74,8 @@ struct DiskTopic final : RefCounted {
   // Of a log that moved here: how far the times that its batches had before are ahead of the
   // retention clock. Set before it is served.
   int64_t moved_ahead_us = 0;
+  // Of a log that is arriving: MovingPlace::copied_keys. Used by whoever imports it.
+  std::unique_ptr<std::string> copied_keys;
 
   // Of ChangedTopics.
   bool changed = false;

@@ -9,6 +9,7 @@
 #include "broker/core/node/mutant.h"
 #include "broker/store/disk/store_opening.h"
 #include "broker/store/files/store_bytes.h"
+#include "broker/store/rocks/row_kinds.h"
 #include "broker/store/rocks/store_seal.h"
 #include "common/fnv1a.h"
 #include "common/topic/rule_filter.h"
@@ -17,11 +18,6 @@ namespace belfry::store {
 namespace {
 
 // The grammar is in store_format.cc.
-constexpr std::string_view kGonePrefix = "gone";
-constexpr std::string_view kCellPrefix = "cell";
-constexpr std::string_view kEraKey = "era";
-constexpr std::string_view kEraRulesKey = "era-rules";
-
 std::string GoneKey(std::string_view name) { return std::string(kGonePrefix).append(name); }
 
 std::string CellKey(uint32_t number) {
@@ -68,7 +64,8 @@ ForgottenRows::ForgottenRows(RocksStore& store, uint64_t store_id, DiskTopics& t
       face_(face),
       marks_{KeptIn(store, kLostKey), KeptIn(store, kLostAsyncKey)},
       era_(KeptIn(store, kEraKey)),
-      placement_(KeptIn(store, kEraRulesKey)) {
+      placement_(KeptIn(store, kEraRulesKey)),
+      on_disk_(KeptIn(store, kEraDiskKey)) {
   LoadCells(store, summary_);
 }
 
@@ -82,19 +79,36 @@ std::optional<ForgottenRows::Row> ForgottenRows::Decode(std::string_view key,
   Row row = {.head = {reader.Take<uint64_t>(), reader.Take<uint64_t>()}};
   row.removed.last = {reader.Take<uint64_t>(), reader.Take<uint64_t>()};
   // Rows written by release 0.4 end here, and the reader returns zeros for the other fields.
-  row.removed.since = std::max(reader.Take<uint64_t>(), row.removed.last.commit);
+  row.removed.since = reader.Take<uint64_t>();
   row.begin = reader.Take<uint64_t>();
   row.era = reader.Take<uint64_t>();
+  row.from = reader.Take<uint64_t>();
+  if (row.from == 0) row.removed.since = std::max(row.removed.since, row.removed.last.commit);
   return row;
+}
+
+std::string ForgottenRows::Encode(std::string_view key, const Row& row) {
+  const core::Removed& removed = row.removed;
+  std::string bytes =
+      BytesOfNumbers({row.head.epoch, row.head.offset, removed.last.commit,
+                      removed.last.time_unix_us, removed.since, row.begin, row.era});
+  if (row.from != 0) PutNumber(bytes, row.from);
+  return Seal(key, std::move(bytes));
 }
 
 void ForgottenRows::Put(rocksdb::WriteBatch& batch, std::string_view name, const Row& row) {
   const std::string key = GoneKey(name);
-  const core::Removed& removed = row.removed;
-  batch.Put(
-      store_.state(), key,
-      Seal(key, BytesOfNumbers({row.head.epoch, row.head.offset, removed.last.commit,
-                                removed.last.time_unix_us, removed.since, row.begin, row.era})));
+  batch.Put(store_.state(), key, Encode(key, row));
+}
+
+void ForgottenRows::Summarize(rocksdb::WriteBatch& batch, std::string_view name,
+                              const ForgottenLogs::Cell& lost) {
+  for (const uint32_t number : summary_.Add(name, lost)) {
+    const ForgottenLogs::Cell cell = summary_.cell(number);
+    const std::string key = CellKey(number);
+    batch.Put(store_.state(), key,
+              Seal(key, BytesOfNumbers({cell.last.commit, cell.last.time_unix_us, cell.since})));
+  }
 }
 
 std::optional<ForgottenRows::Row> ForgottenRows::Read(std::string_view name) const {
@@ -116,14 +130,22 @@ uint64_t ForgottenRows::EraOf(const core::TopicSettings& settings) const {
   return DerivedId({era_, marks_.of_all, is_async ? marks_.of_async + 1 : 0});
 }
 
-void ForgottenRows::Describe(const core::ReplayTopic& log, const Row& row,
-                             const core::TopicSettings& settings) const {
+ForgottenRows::Row ForgottenRows::Current(Row row, const core::TopicSettings& settings) const {
   const MutexLock lock(mutex_);
   const uint64_t era = EraOf(settings);
-  if (row.era == era && !core::Mutated(core::Mutant::kRevivedInNewEpoch)) {
-    return log.Continue(row.head, row.begin, row.removed);
-  }
-  log.Continue({DerivedId({row.head.epoch, era}), row.head.offset}, row.head.offset, row.removed);
+  if (row.era == era && !core::Mutated(core::Mutant::kRevivedInNewEpoch)) return row;
+  row.head.epoch = DerivedId({row.head.epoch, era});
+  row.begin = row.head.offset;
+  return row;
+}
+
+void ForgottenRows::Describe(const core::ReplayTopic& log, const Row& stored,
+                             const core::TopicSettings& settings) const {
+  const Row row = Current(stored, settings);
+  log.Continue(row.head, row.begin, row.removed);
+  if (row.from == 0) return;
+  log.SetMoved({.store = row.from, .end = row.head.offset, .commit = row.removed.since});
+  log.Commit(row.head.offset, row.removed.since);
 }
 
 // ---- forgetting and reviving logs
@@ -148,12 +170,7 @@ bool ForgottenRows::Forget(rocksdb::WriteBatch& batch, const DiskTopic& topic) {
                    .removed = {.last = lost.last, .since = lost.since},
                    .era = is_served ? EraOf(*settings) : 0};
   Put(batch, log.name(), *unwritten.row);
-  for (const uint32_t number : summary_.Add(log.name(), lost)) {
-    const ForgottenLogs::Cell cell = summary_.cell(number);
-    const std::string key = CellKey(number);
-    batch.Put(store_.state(), key,
-              Seal(key, BytesOfNumbers({cell.last.commit, cell.last.time_unix_us, cell.since})));
-  }
+  Summarize(batch, log.name(), lost);
   return true;
 }
 
@@ -172,10 +189,13 @@ void ForgottenRows::Revive(rocksdb::WriteBatch& batch, DiskTopic& topic,
   Resolve(log, settings);
   if (log.head() == 0) return;
   Erase(batch, log.name());
-  const core::Removed::Stored last = log.removed().last;
   topic.end = {.head = log.head(),
-               .time_unix_us = static_cast<int64_t>(last.time_unix_us),
-               .commit = last.commit};
+               .time_unix_us = static_cast<int64_t>(log.removed().last.time_unix_us),
+               .commit = log.last_commit()};
+  if (log.moved().store != 0) {
+    const std::string moved_key = MovedKey(topic.id());
+    batch.Put(store_.state(), moved_key, EncodeMoved(moved_key, log.moved()));
+  }
   const std::string key = EndKey(topic.id());
   batch.Put(store_.topics(), key, EncodeEnd(key, topic.end));
 }
@@ -200,6 +220,7 @@ void ForgottenRows::OnWritten(std::string_view name) {
 void ForgottenRows::FollowPlacement(DiskWriter& writer, const TopicStore::Placement& placement,
                                     uint64_t era) {
   const uint64_t digest = placement.digest;
+  const uint64_t disk_digest = placement.disk_digest;
   if (!placement.left.empty()) {
     writer.Review([this, left = placement.left](rocksdb::WriteBatch& batch) {
       for (const std::string& name : left) {
@@ -210,19 +231,83 @@ void ForgottenRows::FollowPlacement(DiskWriter& writer, const TopicStore::Placem
   }
   {
     const MutexLock lock(mutex_);
-    if (std::exchange(placement_, digest) == digest) return;
+    // Release 0.6 stores only the first digest, which also changes with replication factors.
+    const bool has_moved = std::exchange(placement_, digest) != digest;
+    const bool is_other = std::exchange(on_disk_, disk_digest) != disk_digest;
+    if (!has_moved && !is_other) return;
     const auto has_rows = [this](const std::string& filter) {
       return summary_.LastOf(RuleFilter::Of(filter).widest()).last.commit != 0;
     };
-    if (std::ranges::any_of(placement.filters, has_rows)) era_ = era;
+    if (has_moved && is_other && std::ranges::any_of(placement.filters, has_rows)) era_ = era;
     era = era_;
   }
   writer.Change(
-      [this, digest, era](rocksdb::WriteBatch& batch) {
+      [this, digest, disk_digest, era](rocksdb::WriteBatch& batch) {
         batch.Put(store_.state(), SliceOf(kEraKey), EncodeNumber(kEraKey, era));
         batch.Put(store_.state(), SliceOf(kEraRulesKey), EncodeNumber(kEraRulesKey, digest));
+        batch.Put(store_.state(), SliceOf(kEraDiskKey), EncodeNumber(kEraDiskKey, disk_digest));
       },
       /*sync=*/true, {});
+}
+
+void ForgottenRows::EndEra(DiskWriter& writer, uint64_t era) {
+  {
+    const MutexLock lock(mutex_);
+    era_ = era;
+  }
+  writer.Change(
+      [this, era](rocksdb::WriteBatch& batch) {
+        batch.Put(store_.state(), SliceOf(kEraKey), EncodeNumber(kEraKey, era));
+      },
+      /*sync=*/true, {});
+}
+
+// ---- moves
+
+rocksdb::Status ForgottenRows::Export(const ForgottenSearch& search, std::string& after,
+                                      Add add) const {
+  // So that one call does not take long, even if few rows leave.
+  constexpr size_t kRowsPerCall = 500'000;
+  std::vector<std::string> prefixes = search.prefixes;
+  std::ranges::sort(prefixes);
+  rocksdb::ReadOptions options = CheckedReads();
+  options.fill_cache = false;
+  const std::string end = GoneKey("\xff");
+  const rocksdb::Slice bound(end);
+  options.iterate_upper_bound = &bound;
+  const std::unique_ptr<rocksdb::Iterator> at(store_.db().NewIterator(options, store_.state()));
+  size_t scanned = 0;
+  bool has_found = false;
+  for (const std::string& prefix : prefixes) {
+    const std::string first = GoneKey(prefix);
+    for (at->Seek(std::max(first, GoneKey(after) + '\0'));
+         at->Valid() && ViewOf(at->key()).starts_with(first); at->Next()) {
+      const std::string_view key = ViewOf(at->key());
+      after = key.substr(kGonePrefix.size());
+      const std::optional<core::TopicSettings> settings = search.settings_if_leaving(after);
+      // A corrupt row counts as none, here as in its own store.
+      if (std::optional<Row> row = settings ? Decode(key, ViewOf(at->value())) : std::nullopt) {
+        has_found = true;
+        row->removed.last.commit = row->removed.since;
+        row->from = store_id_;
+        if (!add(key, Encode(key, Current(*row, *settings)))) return {};
+      }
+      if (++scanned == kRowsPerCall) return {};
+    }
+    if (!at->status().ok()) return at->status();
+  }
+  if (!has_found) after.clear();
+  return {};
+}
+
+void ForgottenRows::Import(rocksdb::WriteBatch& batch, std::string_view name, Row row,
+                           const core::TopicSettings& settings) {
+  const std::optional<Row> own = Read(name);
+  if (own && own->removed.last.time_unix_us > row.removed.last.time_unix_us) return;
+  const MutexLock lock(mutex_);
+  row.era = EraOf(settings);
+  Put(batch, name, row);
+  Summarize(batch, name, {{row.removed.since, row.removed.last.time_unix_us}, row.removed.since});
 }
 
 // ---- listings

@@ -5,13 +5,18 @@
 // The topic's next log continues the row's epoch and offsets, so fencing tokens keep rising.
 //
 // Each row records the store's *era*, a number that changes when the store loses commits or the
-// settings move topics out of the store. After that, a row may be older than its topic's last
+// settings take topics off the disk. After that, a row may be older than its topic's last
 // message. A row of another era, or of none, therefore stands for a new epoch, derived from the
 // row's epoch and the current era.
+//
+// A row moves with its topic (moving_log.h). Like a moved log, it then names its former store, so
+// that readers whose checkpoint is older than the move can tell whether they have missed anything.
 //
 // Threads: Thread-safe. All methods may block on the disk, except where noted. Ownership: the
 // arguments of the constructor outlive the object.
 #pragma once
+
+#include <absl/functional/function_ref.h>
 
 #include <cstdint>
 #include <optional>
@@ -58,14 +63,31 @@ class ForgottenRows {
   // one is needed. Does not block.
   void FollowPlacement(DiskWriter& writer, const TopicStore::Placement& placement, uint64_t era);
 
- private:
+  void EndEra(DiskWriter& writer, uint64_t era);
+
+  // ---- moves
+
+  bool any() const { return summary_.LastOf({FilterKind::kWildcard, ">"}).last.commit != 0; }
+  // Implements TopicStore::ExportForgotten, by calling `add` until it returns false. Finds only the
+  // rows that are written.
+  using Add = absl::FunctionRef<bool(std::string_view key, std::string_view value)>;
+  rocksdb::Status Export(const ForgottenSearch& search, std::string& after, Add add) const;
   struct Row {
     core::Position head{};
     core::Offset begin = 0;
     core::Removed removed{};
     // Zero means that the row belongs to no era.
     uint64_t era = 0;
+    // The store from which the row has moved here, if any. `removed.last.commit` is then a sequence
+    // of that store, and `removed.since` the commit of the arrival.
+    uint64_t from = 0;
   };
+  static std::optional<Row> Decode(std::string_view key, std::string_view value);
+  // Stores an exported row, unless there is one of a later message. Call on the writer's thread.
+  void Import(rocksdb::WriteBatch& batch, std::string_view name, Row row,
+              const core::TopicSettings& settings);
+
+ private:
   // A change to a row that is not yet readable from disk.
   struct Unwritten {
     // Empty if the row is being deleted.
@@ -73,8 +95,12 @@ class ForgottenRows {
     size_t writes = 0;
   };
 
-  static std::optional<Row> Decode(std::string_view key, std::string_view value);
+  static std::string Encode(std::string_view key, const Row& row);
   void Put(rocksdb::WriteBatch& batch, std::string_view name, const Row& row);
+  void Summarize(rocksdb::WriteBatch& batch, std::string_view name,
+                 const ForgottenLogs::Cell& lost);
+  // Returns the row with the epoch that it stands for now.
+  Row Current(Row row, const core::TopicSettings& settings) const;
   // Returns nullopt if the topic has no readable row.
   std::optional<Row> Read(std::string_view name) const;
   uint64_t EraOf(const core::TopicSettings& settings) const BELFRY_REQUIRES(mutex_);
@@ -102,7 +128,9 @@ class ForgottenRows {
   mutable Mutex mutex_;
   TopicMap<Unwritten> unwritten_ BELFRY_GUARDED_BY(mutex_);
   uint64_t era_ BELFRY_GUARDED_BY(mutex_);
+  // The digests of the last TopicStore::Placement.
   uint64_t placement_ BELFRY_GUARDED_BY(mutex_);
+  uint64_t on_disk_ BELFRY_GUARDED_BY(mutex_);
 };
 
 }  // namespace belfry::store

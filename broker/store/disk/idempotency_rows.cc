@@ -10,22 +10,26 @@ namespace belfry::store {
 
 using KeyState = IdempotencyEntry::State;
 
-std::vector<IdempotencyEntry*> IdempotencyRows::Load(uint64_t topic,
-                                                     std::span<const core::IdempotencyKey> keys,
-                                                     int64_t now_us) {
+std::vector<IdempotencyEntries> IdempotencyRows::Load(uint64_t topic,
+                                                      std::span<const core::IdempotencyKey> keys,
+                                                      int64_t now_us) {
   loaded_.clear();
   loaded_at_us_ = now_us;
-  std::vector<IdempotencyEntry*> all;
   std::vector<IdempotencyEntry*> unread;
   std::vector<rocksdb::Slice> row_keys;
+  const auto entry_of = [&](const core::IdempotencyKey::Name& name) {
+    const auto [entry, is_new] = entries_.try_emplace(IdempotencyRowKey(topic, name));
+    loaded_.push_back(&*entry);
+    if (is_new) {
+      unread.push_back(&entry->second);
+      row_keys.emplace_back(entry->first);
+    }
+    return &entry->second;
+  };
+  std::vector<IdempotencyEntries> all;
   all.reserve(keys.size());
   for (const core::IdempotencyKey& key : keys) {
-    const auto [entry, is_new] = entries_.try_emplace(IdempotencyRowKey(topic, key.name));
-    loaded_.push_back(&*entry);
-    all.push_back(&entry->second);
-    if (!is_new) continue;
-    unread.push_back(&entry->second);
-    row_keys.emplace_back(entry->first);
+    all.push_back({entry_of(key.name), key.alias ? entry_of(*key.alias) : nullptr});
   }
   std::vector<rocksdb::PinnableSlice> values(unread.size());
   std::vector<rocksdb::Status> statuses(unread.size());
@@ -53,7 +57,7 @@ size_t IdempotencyRows::Write(rocksdb::WriteBatch& batch) {
     ++written;
     if (core::Mutated(core::Mutant::kIdempotencyKeyNotStored)) continue;
     batch.Put(store_.producers(), key,
-              EncodeIdempotency(key, {.time_unix_us = loaded_at_us_, .first = entry.first}));
+              EncodeIdempotency(key, {loaded_at_us_ - entry.age_us, entry.first}));
   }
   return written;
 }

@@ -25,9 +25,10 @@ class IdempotencyRows {
  public:
   explicit IdempotencyRows(RocksStore& store) : store_(store) {}
 
-  // Returns one entry per key; equal keys share an entry. `now_us` is by the retention clock.
-  std::vector<IdempotencyEntry*> Load(uint64_t topic, std::span<const core::IdempotencyKey> keys,
-                                      int64_t now_us);
+  // Returns the entries of each key; equal names share an entry. `now_us` is by the retention
+  // clock.
+  std::vector<IdempotencyEntries> Load(uint64_t topic, std::span<const core::IdempotencyKey> keys,
+                                       int64_t now_us);
   // Writes the keys of the last Load that PlanAppend has used, and returns their number.
   size_t Write(rocksdb::WriteBatch& batch);
 

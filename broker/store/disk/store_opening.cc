@@ -451,6 +451,7 @@ StatusOr<OpenedStore> OpenStore(const DiskLogOptions& options, core::MessageLog&
   const auto sequence = GetNumber(store, kCommitKey, 0, directory);
   if (!sequence.ok()) return sequence.status();
   Evidence evidence{.store = opened.id, .sequence = *sequence, .cut = rocks->cut, .tip = *tip};
+  evidence.is_copy = options.is_copy;
   evidence.visible = VisibleFile::Read(options.runtime_directory, opened.id);
   const Findings findings = Judge(evidence);
   Status applied = ApplyFindings(store, options, findings, *found, lines);

@@ -2,9 +2,11 @@
 #include "broker/store/disk/value_rows.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 
+#include "broker/store/rocks/row_kinds.h"
 #include "broker/store/rocks/store_seal.h"
 
 namespace belfry::store {
@@ -32,6 +34,24 @@ std::string DueKeyOf(uint64_t topic, const ValueTable::Value& value) {
 }
 
 std::string HeldKey(uint64_t topic) { return DueKeyOf(topic, {.expires_us = LatestValues::kHeld}); }
+
+// Returns the key that the entry's value row has, provided that its place row agrees.
+std::optional<std::string> KeyInOtherRows(RocksStore& store, const DueKey& due) {
+  std::optional<std::string> key;
+  GetValueRows(store, CheckedReads(), due.topic, {due.offset}, std::numeric_limits<size_t>::max(),
+               [&key](Offset, const ValueRow& row) {
+                 wire::MessageView message;
+                 if (wire::MessageView::Parse(row.message, &message)) key = message.key;
+                 return true;
+               });
+  if (!key) return std::nullopt;
+  bool has_place = false;
+  FindPlaces(store, CheckedReads(), due.topic, std::array<std::string_view, 1>{*key},
+             [&](std::string_view, const auto& place) {
+               has_place = place && place->offset == due.offset;
+             });
+  return has_place ? key : std::nullopt;
+}
 
 }  // namespace
 
@@ -70,9 +90,7 @@ void DeleteValueRows(RocksStore& store, rocksdb::WriteBatch& batch, uint64_t top
 
 void DropValueRows(RowEraser& rows, uint64_t topic) {
   RocksStore& store = rows.store();
-  rows.Erase(store.state(), JournalKey(topic, 0), JournalKey(topic + 1, 0));
-  rows.Erase(store.state(), ValueKey(topic, 0), ValueKey(topic + 1, 0));
-  rows.Erase(store.state(), PlaceKey(topic, ""), PlaceKey(topic + 1, ""));
+  EraseRows(rows, topic, RowKind::Erased::kWithEntries);
   // The other due rows are deleted when they expire.
   rows.Erase(store.state(), HeldKey(topic), HeldKey(topic + 1));
 }
@@ -195,12 +213,14 @@ void FindDueRows(RocksStore& store, int64_t from_us, int64_t now_us, size_t most
     if (!key) break;
     due.next_us = std::min(due.next_us, key->expires_us);
     if (key->expires_us > now_us || most == 0) break;
-    // A corrupt due row yields an empty key, and is deleted once its value row is gone.
-    const auto value = Unseal(row, ViewOf(at->value()));
+    std::optional<std::string> name(Unseal(row, ViewOf(at->value())));
+    // The removal of an overdue entry may be failing because another of its rows is corrupt.
+    if (!name || key->expires_us < now_us - kLookAheadUs) name = KeyInOtherRows(store, *key);
     due.values.push_back({.topic = key->topic,
                           .offset = key->offset,
-                          .key = std::string(value.value_or("")),
-                          .row = std::string(row)});
+                          .key = name.value_or(""),
+                          .row = std::string(row),
+                          .is_removable = name.has_value()});
   }
 }
 

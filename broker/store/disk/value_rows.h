@@ -64,6 +64,8 @@ struct DueValue {
   std::string key{};
   // The key of the entry's due row, which outlives a deleted topic. Empty for a recent entry.
   std::string row{};
+  // False if the entry is gone or corrupt, so that only its due row can be deleted.
+  bool is_removable = true;
 };
 struct DueValues {
   std::vector<DueValue> values{};

@@ -122,7 +122,7 @@ void WriteGroup::Append(core::Append append) {
     values.emplace(around_.store, *topic, settings->keys, around_.clock.WallUnixMicros(),
                    values_.Prepare(topic, append.records), around_.changed.holders());
   }
-  const std::vector<IdempotencyEntry*> keys = LoadKeys(topic->id(), append);
+  const std::vector<IdempotencyEntries> keys = LoadKeys(topic->id(), append);
   AppendPlan plan = PlanAppend(std::move(append), window, topic->end.head,
                                values ? &*values : nullptr, /*lacks_memory=*/false, keys);
   if (!keys.empty()) DiskCounters::Add(around_.counters.idempotency_keys, keys_.Write(batch_));
@@ -172,11 +172,12 @@ const ProducerWindow* WriteGroup::Window(uint64_t topic, const std::string& prod
   return nullptr;
 }
 
-std::vector<IdempotencyEntry*> WriteGroup::LoadKeys(uint64_t topic, const core::Append& append) {
+std::vector<IdempotencyEntries> WriteGroup::LoadKeys(uint64_t topic, const core::Append& append) {
   if (append.idempotency_keys.empty()) return {};
-  std::vector<IdempotencyEntry*> keys =
+  std::vector<IdempotencyEntries> keys =
       keys_.Load(topic, append.idempotency_keys, around_.times.NowMicros());
-  if (std::ranges::count(keys, IdempotencyEntry::State::kDamaged, &IdempotencyEntry::state) != 0) {
+  const auto state_of = [](const IdempotencyEntries& key) { return key.own->state; };
+  if (std::ranges::contains(keys, IdempotencyEntry::State::kDamaged, state_of)) {
     DiskCounters::Add(around_.counters.damaged_reads);
     around_.damaged.Warn("a stored idempotency key is corrupt; its messages end as UNKNOWN",
                          {{"topic_id", topic}});

@@ -86,7 +86,7 @@ class WriteGroup {
   Pending& PendingOf(const Ref<DiskTopic>& topic, size_t bytes, bool sync);
   // None: what is stored of the producer cannot be read.
   const ProducerWindow* Window(uint64_t topic, const std::string& producer);
-  std::vector<IdempotencyEntry*> LoadKeys(uint64_t topic, const core::Append& append);
+  std::vector<IdempotencyEntries> LoadKeys(uint64_t topic, const core::Append& append);
   void EncodePending();
   void Encode(Pending& pending);
 

@@ -76,7 +76,7 @@ uint64_t ContentOf(const core::Record& record) {
 class Planner {
  public:
   Planner(core::Append& append, const ProducerWindow* window, Offset base, LatestValues* values,
-          bool lacks_memory, std::span<IdempotencyEntry* const> keys)
+          bool lacks_memory, std::span<const IdempotencyEntries> keys)
       : append_(append), window_(window), values_(values), lacks_memory_(lacks_memory), keys_(keys) {
     plan_.settled.owner = append.owner;
     plan_.batch.base = base;
@@ -105,7 +105,7 @@ class Planner {
     const auto& named = append_.idempotency_keys;
     if (next_key_ < named.size() && named[next_key_].record == index) {
       if (keys_.size() <= next_key_++) return {.error = ErrorCode::kNoIdempotency};
-      key = keys_[next_key_ - 1];
+      key = keys_[next_key_ - 1].own;
     }
     const bool is_key_used = key != nullptr && key->is_used();
     const ProducerWindow::Answer known = Judge(append_, window_, sequence);
@@ -128,7 +128,7 @@ class Planner {
       plan_.batch.refused_through =
           std::max(plan_.batch.refused_through, append_.abandoned_through);
     }
-    const AppendPart told = key == nullptr ? Store(record) : StoreOnce(record, *key);
+    const AppendPart told = key == nullptr ? Store(record) : StoreOnce(record, next_key_ - 1);
     if (window_ == nullptr) return told;
     if (told.error == ErrorCode::kNone && told.idempotency != Idempotency::kDuplicate) {
       AddSequence(plan_.batch.sequences, sequence);
@@ -148,19 +148,31 @@ class Planner {
     return told;
   }
 
-  AppendPart StoreOnce(Ref<core::Record>& record, IdempotencyEntry& key) {
+  AppendPart StoreOnce(Ref<core::Record>& record, size_t key_index) {
+    const core::IdempotencyKey& named = append_.idempotency_keys[key_index];
+    const auto [key, alias] = keys_[key_index];
     // The message may be a repeat, so its result is UNKNOWN.
-    if (key.state == IdempotencyEntry::State::kDamaged) return {.error = ErrorCode::kSequenceTooOld};
-    const uint64_t content = ContentOf(*record);
-    if (key.is_used()) {
-      return key.first.content == content ? Duplicate(key.first)
-                                          : AppendPart{.error = ErrorCode::kIdempotencyKeyReused};
+    if (key->state == IdempotencyEntry::State::kDamaged) {
+      return {.error = ErrorCode::kSequenceTooOld};
+    }
+    const uint64_t content = named.restored ? named.restored->content : ContentOf(*record);
+    if (key->is_used() && key->first.content == content) return Duplicate(key->first);
+    // A restored message comes back even if its key has been used for another one since.
+    if (key->is_used() && !named.restored) return {.error = ErrorCode::kIdempotencyKeyReused};
+    if (alias != nullptr && alias->is_used() && !alias->first.is_chosen &&
+        alias->first.content == content) {
+      return Duplicate(alias->first);
     }
     AppendPart told = Store(record);
     if (told.error != ErrorCode::kNone) return told;
-    key = {.state = IdempotencyEntry::State::kUnwritten,
-           .first = {.content = content, .offset = told.base, .sum = told.sum}};
     told.idempotency = Idempotency::kFirst;
+    if (key->is_used()) return told;
+    *key = {.state = IdempotencyEntry::State::kUnwritten,
+            .first = {content, told.base, told.sum, named.is_chosen}};
+    if (named.restored) {
+      if (named.restored->has_sum != 0) key->first.sum = named.restored->sum;
+      key->age_us = int64_t{named.restored->age_ms} * 1000;
+    }
     return told;
   }
 
@@ -173,7 +185,7 @@ class Planner {
   const ProducerWindow* const window_;
   LatestValues* const values_;
   const bool lacks_memory_;
-  const std::span<IdempotencyEntry* const> keys_;
+  const std::span<const IdempotencyEntries> keys_;
   size_t next_key_ = 0;
   AppendPlan plan_;
 };
@@ -182,7 +194,7 @@ class Planner {
 
 AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, Offset base,
                       LatestValues* values, bool lacks_memory,
-                      std::span<IdempotencyEntry* const> keys) {
+                      std::span<const IdempotencyEntries> keys) {
   return Planner(append, window, base, values, lacks_memory, keys).Plan();
 }
 

@@ -28,11 +28,11 @@ struct AppendPlan {
 
 // `base` is the topic's next offset. Window none: nothing is known about the producer. Values none:
 // the topic keeps none. `lacks_memory`: new messages are refused, except for removals of entries.
-// `keys` has an entry for each of the append's idempotency keys, and records those that the append
-// uses; it is empty if the log keeps no keys.
+// `keys` has the entries of each of the append's idempotency keys, and records those that the
+// append uses; it is empty if the log keeps no keys.
 AppendPlan PlanAppend(core::Append append, const ProducerWindow* window, core::Offset base,
                       LatestValues* values = nullptr, bool lacks_memory = false,
- std::span<IdempotencyEntry* const> keys = {});
+                      std::span<const IdempotencyEntries> keys = {});
 
 // All of it ends with this error: certainly nothing of it is stored.
 core::Settled RefuseAppend(const core::Append& append, ErrorCode error);

@@ -59,6 +59,8 @@ class EmptyLogs {
     Take(empty_, std::min(empty_.size() - std::min(empty_.size(), options_.kept), kPerStep));
     return to_forget;
   }
+  // Whether logs have become idle since the last call.
+  bool TakeNewIdle() { return std::exchange(has_new_idle_, false); }
 
  private:
   static constexpr size_t kPerStep = 10'000;
@@ -81,6 +83,7 @@ class EmptyLogs {
       } else if (is_empty) {
         topic->handle->SetIdle(true);
         idle_.push_back(std::move(topic));
+        has_new_idle_ = true;
       }
     }
   }
@@ -91,6 +94,7 @@ class EmptyLogs {
   // Empty logs that are kept because they have subscribers.
   std::deque<Ref<Topic>> subscribed_;
   std::vector<Ref<Topic>> idle_;
+  bool has_new_idle_ = false;
 };
 
 }  // namespace belfry::store

@@ -5,16 +5,15 @@
 // Threads: values.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <optional>
 
 #include "broker/core/message/position.h"
+#include "common/wire/restored_key.h"
 
 namespace belfry::store {
 
-// How long a key deduplicates after its first publish. A duplicate does not extend the window.
-inline constexpr std::chrono::microseconds kIdempotencyWindow = std::chrono::hours(1);
+using wire::kIdempotencyWindow;
 
 // The publish that has used the key.
 struct FirstPublish {
@@ -23,6 +22,8 @@ struct FirstPublish {
   core::Offset offset = 0;
   // See core::AppendPart::sum.
   std::optional<int64_t> sum{};
+  // See core::IdempotencyKey.
+  bool is_chosen = false;
 
   bool operator==(const FirstPublish&) const = default;
 };
@@ -40,8 +41,16 @@ struct IdempotencyEntry {
 
   State state = State::kUnused;
   FirstPublish first{};
+  // Of an unwritten key: the part of its window that passed before it was restored.
+  int64_t age_us = 0;
 
   bool is_used() const { return state == State::kUnwritten || state == State::kWritten; }
+};
+
+// The entries of a core::IdempotencyKey.
+struct IdempotencyEntries {
+  IdempotencyEntry* own = nullptr;
+  const IdempotencyEntry* alias = nullptr;
 };
 
 }  // namespace belfry::store

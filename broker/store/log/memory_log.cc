@@ -336,9 +336,17 @@ void MemoryLog::Trim(Done done) {
 
 void MemoryLog::ForgetEmptyLogs() {
   std::vector<Ref<Topic>> idle;
+  bool has_new_idle = false;
   {
     MutexLock lock(mutex_);
+    if (*awaits_delivery_) return;
     idle = empty_.Step(clock_.SinceBoot());
+    *awaits_delivery_ = has_new_idle = empty_.TakeNewIdle();
+  }
+  if (has_new_idle) {
+    options_.dispatcher([this] {
+      listener_.AwaitDelivery([awaits = awaits_delivery_] { *awaits = false; });
+    });
   }
   for (const Ref<Topic>& topic : idle) {
     const ReplayTopic& log = *topic->handle;
@@ -487,6 +495,7 @@ bool MemoryLog::Configure(std::string_view name, const core::TopicSettings& sett
 bool MemoryLog::Delete(std::string_view name, Done done) {
   const Ref<Topic> topic = topics_.Remove(name);
   if (!topic) return false;
+  const bool had_entries = topic->handle->values() != 0 && !topic->handle->dead();
   {
     MutexLock lock(mutex_);
     topic->handle->Die();
@@ -498,6 +507,8 @@ bool MemoryLog::Delete(std::string_view name, Done done) {
     CountBytes(*topic);
     topic->handle->SetBytes(0);
   }
+  if (had_entries)
+    options_.dispatcher([this, topic] { listener_.OnDeleted(topic->handle->name()); });
   if (done) options_.dispatcher(std::move(done));
   return true;
 }
@@ -527,6 +538,11 @@ TopicStore::Listed MemoryLog::ListPage(FilterView filter, const core::ReplayCata
     listed.logs.push_back(entry.topic->handle);
   }
   return listed;
+}
+
+uint64_t MemoryLog::NextSequence() {
+  MutexLock lock(mutex_);
+  return ++sequence_;
 }
 
 void MemoryLog::Abandon(std::string_view name) {

@@ -78,6 +78,7 @@ class MemoryLog : public TopicStore {
   Listed ListPage(FilterView filter, const core::ReplayCatalog::Page& page,
                   const SettingsFor& settings) const override;
   void Abandon(std::string_view name) override;
+  uint64_t NextSequence() override;
   // To be called about once a second: nothing here does it by itself.
   void Trim(Done done) override;
   bool HasOlderThan(const core::ReplayTopic& log, Duration age) const override;
@@ -154,6 +155,9 @@ class MemoryLog : public TopicStore {
   // The latest time, and so the greatest fencing token, of any log that is gone.
   int64_t gone_time_us_ BELFRY_GUARDED_BY(mutex_) = 0;
   uint64_t sequence_ BELFRY_GUARDED_BY(mutex_) = 0;
+  // Messages of the idle logs may still be on their way to readers, whose checkpoints would pass
+  // them once the logs are forgotten. The listener may answer after the store is gone.
+  const std::shared_ptr<std::atomic<bool>> awaits_delivery_ = std::make_shared<std::atomic<bool>>();
   // Topics that hold any bytes.
   uint64_t filled_topics_ BELFRY_GUARDED_BY(mutex_) = 0;
   ProducerCache producers_ BELFRY_GUARDED_BY(mutex_);

@@ -35,6 +35,10 @@ struct MovingPlace {
   core::Offset next = 0;
   // The last producer of which all has come, as a key of the store.
   std::string producer{};
+  // Which idempotency keys have come; see moving_keys.h.
+  std::string copied_keys{};
+  // False: the new store runs release 0.6, and reads only the kinds of rows that it had.
+  bool all_rows = true;
   // The next value.
   core::Offset value = 0;
   // The log has moved as a whole.
@@ -50,9 +54,18 @@ struct MovingLog {
   core::Epoch epoch = 0;
   // The next offset wanted; of a whole one, where it ended when it came.
   core::Offset next = 0;
+  // As in MovingPlace.
+  std::string copied_keys{};
 };
 
 using SettingsFor = std::function<core::TopicSettings(std::string_view topic)>;
+
+// The forgotten topics that move to another store.
+struct ForgottenSearch {
+  // Their names begin with one of these.
+  std::vector<std::string> prefixes{};
+  std::function<std::optional<core::TopicSettings>(std::string_view topic)> settings_if_leaving{};
+};
 
 class TopicStore : public core::MessageLog {
  public:
@@ -108,20 +121,25 @@ class TopicStore : public core::MessageLog {
     uint64_t of_async = 0;
   };
   virtual LossMarks loss_marks() const { return {}; }
+  // Of a store in memory: returns a commit sequence that is above all that it has reported.
+  virtual uint64_t NextSequence() { return 0; }
   // When a store in memory began; 0 for one on disk.
   virtual uint64_t memory_since_unix_us() const { return 0; }
   struct Placement {
-    // TopicRules::PlacementDigest.
+    // TopicRules::PlacementDigest and DiskDigest.
     uint64_t digest = 0;
+    uint64_t disk_digest = 0;
     // The wildcards whose settings have changed.
     std::vector<std::string> filters{};
-    // Single topics that are now kept elsewhere.
+    // Single topics that are no longer persistent.
     std::vector<std::string> left{};
   };
-  // Messages may bypass this store while the settings keep a topic elsewhere, so a forgotten log
-  // must not go on in its epoch afterwards: none of `left`, and none at all if the digest is new
-  // and one of the filters matches a forgotten log.
+  // Messages bypass the logs while a topic is not persistent, so a forgotten log must not go on in
+  // its epoch afterwards: none of `left`, and none at all if both digests are new and one of the
+  // filters matches a forgotten log.
   virtual void FollowPlacement(const Placement& /*placement*/) {}
+  // No log that is forgotten now goes on in its epoch.
+  virtual void EndEra() {}
   // Delete for a topic that has no log; its row goes, if there is one.
   virtual void DeleteForgotten(std::string_view /*name*/, Done done) { done(); }
   // Delete for a log in memory whose topic goes on at another node. The summary keeps evidence of
@@ -154,6 +172,15 @@ class TopicStore : public core::MessageLog {
                         std::string& /*rows*/) {
     return FailedPrecondition("in-memory logs cannot be moved");
   }
+  virtual bool has_forgotten() const { return false; }
+  // The same for the rows of forgotten topics whose names come after `after`, which is then where
+  // the search goes on, or empty if nothing is left.
+  virtual Status ExportForgotten(const ForgottenSearch& /*search*/, size_t /*bytes_max*/,
+                                 std::string& /*after*/, std::string& /*rows*/) {
+    return FailedPrecondition("in-memory logs cannot be moved");
+  }
+  // Deletes the rows of forgotten topics that have moved.
+  virtual void DropForgotten(std::vector<std::string> /*names*/, Done done) { done(); }
   // Takes such rows in, and returns which logs are here as a whole. `settings`: of a topic that
   // becomes one. Blocks.
   virtual StatusOr<std::vector<MovingLog>> Import(std::string_view /*rows*/,

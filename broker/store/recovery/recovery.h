@@ -11,8 +11,8 @@
 //
 // kill -9 keeps the page cache, and with it every write of the process; VisibleFile, in memory too,
 // survives with it and proves it. A power cut takes both: no proof, and topics with durability
-// async get a new epoch, also those in which nothing was lost. Without a tip that can be read
-// nothing is proven at all.
+// async get a new epoch, also those in which nothing was lost. Without a tip that can be read,
+// or in a copy of the directory, nothing is proven at all.
 //
 // Threads: Immutable; functions of their arguments.
 #pragma once
@@ -32,6 +32,7 @@ struct Evidence {
   uint64_t sequence = 0;
   // Its log was damaged before its end.
   bool cut = false;
+  bool is_copy = false;
   std::optional<Tip> tip{};
   std::optional<Visible> visible{};
 };
@@ -45,6 +46,7 @@ struct Findings {
 
 inline Findings Judge(const Evidence& evidence) {
   if (evidence.cut) return {false, false, "the write-ahead log was damaged"};
+  if (evidence.is_copy) return {false, false, "the directory is a copy; see belfry adopt --help"};
   if (!evidence.tip) return {false, false, "the tip file is missing or damaged"};
   const Tip& tip = *evidence.tip;
   if (tip.store != evidence.store) return {false, false, "the tip file belongs to another store"};

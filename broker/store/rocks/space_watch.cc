@@ -18,7 +18,7 @@ namespace {
 std::string BallastOf(const std::string& directory) { return directory + "/ballast"; }
 
 uint64_t WatermarkOf(const struct statvfs& system, uint64_t free_min) {
-  return std::max<uint64_t>(system.f_blocks * system.f_frsize / 20, free_min);
+  return SpaceWatch::WatermarkFor(system.f_blocks * system.f_frsize, free_min);
 }
 
 }  // namespace

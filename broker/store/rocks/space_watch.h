@@ -17,6 +17,7 @@
 // file system that does not answer counts as it was seen last.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -39,6 +40,9 @@ class SpaceWatch {
   SpaceWatch(const SpaceWatch&) = delete;
   SpaceWatch& operator=(const SpaceWatch&) = delete;
 
+  static uint64_t WatermarkFor(uint64_t disk_bytes, uint64_t free_min) {
+    return std::max(disk_bytes / 20, free_min);
+  }
   // For who holds the directory and is about to open RocksDB in it, which needs room for that, too:
   // gives up the ballast if there is as little as that.
   static void MakeRoom(const std::string& directory, uint64_t free_min);

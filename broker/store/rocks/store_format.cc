@@ -27,6 +27,7 @@
 //     row      = number:8 pushed_out:8 time:8 base:8 runs:4 (first:8 count:4)*runs
 //     An idempotency key is the producer "K" name:16 with one batch. Its pushed_out is the sum, and
 //     its one run has the content digest as first, and a count of 1 if there is a sum, otherwise 0.
+//     Its number is 257 if a user chose the key (core::IdempotencyKey), otherwise 1.
 //
 //   column family state
 //     "format"   = version:4 store:8
@@ -40,10 +41,11 @@
 //     "sealed" topic:8 = 1:8                          another store takes the log over
 //     "removed" topic:8 = floor:8 begin:8 (commit:8 time:8)*2 since:8       RemovedRow
 //     "lost", "lost-async" = sequence:8               the loss marks
-//     "gone" name = epoch:8 head:8 commit:8 time:8 [since:8 begin:8 era:8]
+//     "gone" name = epoch:8 head:8 commit:8 time:8 [since:8 begin:8 era:8 [store:8]]
 //                                                     of a forgotten log: forgotten_rows.h
 //     "cell" number:4 = commit:8 time:8 [since:8]     of their summary: forgotten_logs.h
-//     "era" = random:8, "era-rules" = digest:8        forgotten_rows.h
+//     "era" = random:8                                forgotten_rows.h
+//     "era-rules", "era-disk" = digest:8              TopicStore::Placement
 //     "value" topic:8 offset:8 = expires:8 message    of a key: its latest message
 //     "place" topic:8 key = offset:8 expires:8        where that stands
 //     "due" expires:8 topic:8 offset:8 = key          of a value that expires
@@ -60,6 +62,7 @@
 
 #include "broker/core/replay/record_batch.h"
 #include "broker/store/files/store_bytes.h"
+#include "broker/store/rocks/row_kinds.h"
 #include "broker/store/rocks/store_seal.h"
 #include "common/check.h"
 
@@ -71,14 +74,8 @@ constexpr size_t kBatchHeadSize = 4 + 8 * 3 + 4 + 8 * 3;
 constexpr size_t kChecksumSize = 8;
 // The id of a real producer has 16 bytes, so it cannot be this tag with a name.
 constexpr std::string_view kIdempotencyTag = "K";
-constexpr std::string_view kMovedPrefix = "moved";
-constexpr std::string_view kMovedAheadPrefix = "ahead";
-constexpr std::string_view kRemovedPrefix = "removed";
-constexpr std::string_view kSealedPrefix = "sealed";
-constexpr std::string_view kValuePrefix = "value";
-constexpr std::string_view kPlacePrefix = "place";
-constexpr std::string_view kDuePrefix = "due";
-constexpr std::string_view kJournalPrefix = "recent";
+// It has the slot of the number 1.
+constexpr uint64_t kChosenKeyNumber = 257;
 
 // A key of one topic.
 std::string KeyOf(std::string_view prefix, uint64_t topic) {
@@ -172,13 +169,13 @@ std::optional<StoredBatch> DecodeBatch(std::string_view key, std::string_view va
 }
 
 std::string TopicKey(uint64_t topic) {
-  std::string key = "T";
+  std::string key(kTopicPrefix);
   PutNumber(key, topic);
   return key;
 }
 
 std::string EndKey(uint64_t topic) {
-  std::string key = "E";
+  std::string key(kEndPrefix);
   PutNumber(key, topic);
   return key;
 }
@@ -328,6 +325,14 @@ std::string IdempotencyRowKey(uint64_t topic, const core::IdempotencyKey::Name& 
   return ProducerKey(topic, std::string(kIdempotencyTag).append(name.data(), name.size()), 1);
 }
 
+std::pair<std::string, std::string> IdempotencyRowKeys(uint64_t topic) {
+  std::string first = IdempotencyRowKey(topic, {});
+  first.resize(first.size() - sizeof(core::IdempotencyKey::Name) - 1);
+  std::string end = first;
+  ++end.back();
+  return {first, end};
+}
+
 bool IsIdempotencyRowKey(std::string_view key) {
   BytesReader reader(key);
   reader.Take<uint64_t>();
@@ -338,7 +343,7 @@ bool IsIdempotencyRowKey(std::string_view key) {
 
 std::string EncodeIdempotency(std::string_view key, const IdempotencyRow& row) {
   const core::SequenceRun run = {.first = row.first.content, .count = row.first.sum ? 1U : 0U};
-  return EncodeProducer(key, {.number = 1,
+  return EncodeProducer(key, {.number = row.first.is_chosen ? kChosenKeyNumber : 1,
                               .pushed_out = static_cast<uint64_t>(row.first.sum.value_or(0)),
                               .time_unix_us = row.time_unix_us,
                               .batch = {.sequences = {run}, .base = row.first.offset}});
@@ -350,6 +355,7 @@ std::optional<IdempotencyRow> DecodeIdempotency(std::string_view key, std::strin
   const core::SequenceRun& run = producer->batch.sequences.front();
   IdempotencyRow row = {.time_unix_us = producer->time_unix_us,
                         .first = {.content = run.first, .offset = producer->batch.base}};
+  row.first.is_chosen = producer->number == kChosenKeyNumber;
   if (run.count != 0) row.first.sum = static_cast<int64_t>(producer->pushed_out);
   return row;
 }

@@ -14,6 +14,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/core/message/position.h"
@@ -124,6 +125,8 @@ struct IdempotencyRow {
   FirstPublish first{};
 };
 std::string IdempotencyRowKey(uint64_t topic, const core::IdempotencyKey::Name& name);
+// The prefix of a topic's keys, which the name follows, and the first key after them.
+std::pair<std::string, std::string> IdempotencyRowKeys(uint64_t topic);
 bool IsIdempotencyRowKey(std::string_view key);
 std::string EncodeIdempotency(std::string_view key, const IdempotencyRow& row);
 std::optional<IdempotencyRow> DecodeIdempotency(std::string_view key, std::string_view value);

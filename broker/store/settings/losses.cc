@@ -42,7 +42,10 @@ void Losses::Count(const core::ReplayTopic& log, uint64_t messages, uint64_t val
   topics_.emplace(log.name());
 }
 
-void Losses::Add(const core::ReplayTopic& log) { Count(log, MessagesIn(log), log.values()); }
+void Losses::Add(const core::ReplayTopic& log, bool even_if_empty) {
+  Count(log, MessagesIn(log), log.values());
+  if (even_if_empty && log.head() != 0) topics_.emplace(log.name());
+}
 
 void Losses::AddShrinking(const TopicStore& store, const core::ReplayTopic& log,
                           const TopicSettings& before, const TopicSettings& next,
@@ -76,6 +79,7 @@ std::string Losses::Text() const {
     text += fmt::format("{}{} key-value entr{}", text.empty() ? "" : " and ", values_,
                         values_ == 1 ? "y" : "ies");
   }
+  if (text.empty()) text = topics_.size() == 1 ? "the empty log" : "the empty logs";
   text += topics_.size() == 1 ? " of topic " : fmt::format(" of {} topics: ", topics_.size());
   size_t named = 0;
   for (const std::string& topic : topics_) {

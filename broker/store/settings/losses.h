@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "broker/core/replay/replay_topic.h"
 #include "broker/store/log/topic_store.h"
@@ -20,14 +21,19 @@ namespace belfry::store {
 // be an oversight.
 inline constexpr SettingFields kTablesMayShrink = field::kAll & ~field::kKeys;
 
+// What an operator can do about [[topics]] that would delete something.
+inline constexpr std::string_view kTablesAdvice =
+    "undo the change of their [[topics]] tables, or first delete them on purpose: belfry topic "
+    "delete TOPIC, or belfry topic set TOPIC --keys none for the entries alone";
+
 // Returns true if a log may lose data under `next`, ignoring lower limits in the fields
 // `may_shrink`.
 bool Tightens(const TopicSettings& before, const TopicSettings& next, SettingFields may_shrink);
 
 class Losses {
  public:
-  // Counts a log that is deleted entirely.
-  void Add(const core::ReplayTopic& log);
+  // Counts a log that is deleted entirely. With `even_if_empty`, its offsets are a loss, too.
+  void Add(const core::ReplayTopic& log, bool even_if_empty = false);
   // Counts what lower limits remove from a log that stays, ignoring the fields `may_shrink`. May
   // block on the disk.
   void AddShrinking(const TopicStore& store, const core::ReplayTopic& log,

@@ -60,18 +60,17 @@ void AddToListing(const TopicStore& store, const StoreShare& share, const TopicR
     if (may_keep(settings) && !is_led_elsewhere) {
       listing.topics.push_back(std::move(log));
     } else if ((is_in_memory || log->forgotten()) && log->head() != 0) {
-      // In-memory and forgotten logs do not move to their topic's new store, so report the loss.
+      // In-memory logs do not move to their topic's new store, nor did rows before release 0.7.
       listing.forgotten.push_back(core::SummaryOf(*log));
     }
   }
 }
 
-void FollowPlacement(TopicStore& store, const StoreShare& share, const TopicRules& rules,
-                     const TopicScope& scope) {
-  TopicStore::Placement placement{.digest = rules.PlacementDigest(), .filters = scope.filters};
+void FollowPlacement(TopicStore& store, const TopicRules& rules, const TopicScope& scope) {
+  TopicStore::Placement placement{rules.PlacementDigest(), rules.DiskDigest(), scope.filters};
   if (scope.all) placement.filters = {">"};
   for (const std::string& topic : scope.topics) {
-    if (!share.MayKeep(rules.For(topic).settings)) placement.left.push_back(topic);
+    if (rules.ReplayOf(topic) != ReplayKind::kDisk) placement.left.push_back(topic);
   }
   store.FollowPlacement(placement);
 }

@@ -36,7 +36,6 @@ void AddToListing(const TopicStore& store, const StoreShare& share, const TopicR
                   core::ReplayCatalog::Listing& listing);
 
 // Calls TopicStore::FollowPlacement after the settings have changed within `scope`.
-void FollowPlacement(TopicStore& store, const StoreShare& share, const TopicRules& rules,
-                     const TopicScope& scope);
+void FollowPlacement(TopicStore& store, const TopicRules& rules, const TopicScope& scope);
 
 }  // namespace belfry::store

@@ -58,6 +58,10 @@ TopicCatalog::Consent TopicCatalog::Consent::Of(const TopicChange& change) {
   return {[all = change.delete_messages](std::string_view) { return all; }, MayShrink(change)};
 }
 
+TopicCatalog::Consent TopicCatalog::Consent::OfTables() {
+  return {.to_shrink = kTablesMayShrink, .is_of_tables = true};
+}
+
 Status TopicCatalog::ReadSettings(TopicRules& rules) {
   if (!recorded_) return ReadSettingsFile(options_.settings_path, rules);
   rules.SetRunTime(recorded_->run_time());
@@ -124,7 +128,7 @@ Status TopicCatalog::Reopen() {
   if (!disk.ok()) return disk.status();
   if (Status kept = CheckEntriesAtStart(*disk, next); !kept.ok()) return kept;
   // Publishers are waiting, so the logs need their settings before they are served.
-  FollowPlacement(**disk, {}, next, TopicScope::All());
+  FollowPlacement(**disk, next, TopicScope::All());
   (*disk)->ForEach([&](const Ref<const core::ReplayTopic>& log, const TopicSettings& stored) {
     const TopicSettings wanted = next.For(log->name()).settings;
     if (wanted.replay != ReplayKind::kDisk || wanted == stored) return;
@@ -144,7 +148,7 @@ void TopicCatalog::BeginWith(TopicRules rules) {
   MarkUnserved(rules, TopicScope::All());
   const Rules next = Replace(std::move(rules));
   // Retention may have changed while the node was down.
-  Conform(*next, *next, TopicScope::All());
+  Conform(*next, *next, TopicScope::All(), {});
   if (disk() != nullptr) offline_rules_.Clear();
   RaiseVersion();
 }
@@ -154,7 +158,7 @@ void TopicCatalog::SetConfiguration(std::vector<FilterSettings> configuration,
   changes_([this, configuration = std::move(configuration), done = std::move(done)]() mutable {
     TopicRules next = *rules();
     next.SetConfiguration(std::move(configuration));
-    done(Adopt(std::move(next), {.persist = false, .ends_served = true}));
+    done(Adopt(std::move(next), {.persist = false, .consent = Consent::OfTables()}));
   });
 }
 
@@ -163,8 +167,10 @@ void TopicCatalog::Change(TopicChange change,
   changes_([this, change = std::move(change), done = std::move(done)] {
     StatusOr<TopicRules> next = Changed(*rules(), change);
     if (!next.ok()) return done(next.status());
-    const Status status =
-        Adopt(*std::move(next), {.persist = true, .consent = Consent::Of(change)});
+    Adoption how = {.persist = true,
+                    .consent = Consent::Of(change),
+                    .overridden = OverriddenRules(*rules(), *next, change)};
+    const Status status = Adopt(*std::move(next), std::move(how));
     if (!status.ok()) return done(status);
     done(AnswerOf(*rules(), change));
   });
@@ -215,6 +221,10 @@ Status TopicCatalog::DeleteNow(const std::string& topic) {
                known = true;
                deletions.Add(store, name);
              });
+  {
+    MutexLock lock(mutex_);
+    lacking_table_.erase(topic);
+  }
   RaiseVersion();
   deletions.Finish(options_.on_deleted);
   if (had_row) {
@@ -334,7 +344,7 @@ Status TopicCatalog::Adopt(TopicRules next, Adoption how) {
   MarkUnserved(next, scope);
   const Rules shared = Replace(std::move(next));
   RaiseVersion();
-  Conform(*before, *shared, scope);
+  Conform(*before, *shared, scope, how.consent);
   RaiseVersion();
   return {};
 }
@@ -343,6 +353,7 @@ Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
                                const Adoption& how) const {
   const std::optional<std::string> why_offline = offline();
   bool needs_disk = false;
+  bool ends_served = false;
   Losses losses;
   ForEachLog(next.ChangedSince(before),
              [&](TopicStore& store, ReplayKind kind, std::string_view name, const TopicSettings&) {
@@ -357,15 +368,20 @@ Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
                }
                if (served == (wanted == kind)) return;
                needs_disk = needs_disk || wanted == ReplayKind::kDisk;
-               if (how.consent.AllowsDeleting(name) || (served && how.ends_served)) return;
-               if (log) losses.Add(*log);
+               if (!log || how.consent.AllowsDeleting(name)) return;
+               losses.Add(*log, how.consent.is_of_tables && served && kind == ReplayKind::kDisk);
+               ends_served = ends_served || served;
              });
   if (needs_disk && why_offline) return Offline(*why_offline);
-  if (!losses.any()) return {};
-  return Aborted(fmt::format("this deletes {}; {}", losses.Text(),
-                             how.ends_served
-                                 ? "restart the broker to serve them, or delete them first"
-                                 : "set delete_messages to allow it"));
+  if (!losses.any() && how.overridden.empty()) return {};
+  const std::string_view advice =
+      !how.consent.is_of_tables    ? "set delete_messages to allow it"
+      : needs_disk && !ends_served ? "restart the broker to serve them, or delete them first with "
+                                     "belfry topic delete"
+                                   : kTablesAdvice;
+  return Aborted(fmt::format("this deletes {}{}{}; {}", losses.any() ? losses.Text() : "",
+                             losses.any() && !how.overridden.empty() ? ", and " : "",
+                             how.overridden, advice));
 }
 
 void TopicCatalog::DropStaleLogs(const TopicRules& before, const TopicRules& next) {
@@ -379,7 +395,7 @@ void TopicCatalog::DropStaleLogs(const TopicRules& before, const TopicRules& nex
 }
 
 void TopicCatalog::MarkUnserved(const TopicRules& next, const TopicScope& scope) {
-  if (disk() != nullptr) FollowPlacement(*disk(), {}, next, scope);
+  if (disk() != nullptr) FollowPlacement(*disk(), next, scope);
   PendingChanges pending;
   ForEachLog(scope, [&](TopicStore& store, ReplayKind kind, std::string_view name,
                         const TopicSettings& settings) {
@@ -392,7 +408,7 @@ void TopicCatalog::MarkUnserved(const TopicRules& next, const TopicScope& scope)
 }
 
 void TopicCatalog::Conform(const TopicRules& before, const TopicRules& next,
-                           const TopicScope& scope) {
+                           const TopicScope& scope, const Consent& consent) {
   PendingChanges pending;
   Deletions deletions;
   ForEachLog(scope, [&](TopicStore& store, ReplayKind kind, std::string_view name,
@@ -402,11 +418,43 @@ void TopicCatalog::Conform(const TopicRules& before, const TopicRules& next,
       if (wanted == settings) return;
       pending.Await([&](auto done) { return store.Configure(name, wanted, done); });
     } else if (before.ReplayOf(name) == kind) {
-      deletions.Add(store, name);
+      // Its first message may have come since CheckLogs.
+      const Ref<const core::ReplayTopic> log = store.Find(name);
+      const bool stays =
+          kind == ReplayKind::kDisk && log && !log->empty() && !consent.AllowsDeleting(name);
+      if (!stays) deletions.Add(store, name);
     }
   });
   pending.Wait();
   deletions.Finish(options_.on_deleted);
+  FindLogsWithoutTable(next, scope);
+}
+
+void TopicCatalog::FindLogsWithoutTable(const TopicRules& rules, const TopicScope& scope) {
+  if (disk() == nullptr) return;
+  std::vector<std::string> topics;
+  {
+    MutexLock lock(mutex_);
+    topics.assign(lacking_table_.begin(), lacking_table_.end());
+  }
+  scope.ForEachLog(*disk(), [&](const Ref<const core::ReplayTopic>& log, const TopicSettings&) {
+    if (rules.ReplayOf(log->name()) != ReplayKind::kDisk) topics.push_back(log->name());
+  });
+  if (topics.empty()) return;
+  // No table helps a topic that an operator has taken off the disk.
+  TopicRules with_table = rules;
+  with_table.SetConfiguration({{">", {.replay = ReplayKind::kDisk}}});
+  std::erase_if(topics, [&](const std::string& topic) {
+    return rules.ReplayOf(topic) == ReplayKind::kDisk ||
+           with_table.ReplayOf(topic) != ReplayKind::kDisk || !disk()->Find(topic);
+  });
+  MutexLock lock(mutex_);
+  lacking_table_ = {topics.begin(), topics.end()};
+}
+
+bool TopicCatalog::LacksTable(std::string_view topic) const {
+  MutexLock lock(mutex_);
+  return lacking_table_.contains(topic);
 }
 
 void TopicCatalog::ForEachLog(const TopicScope& scope,
@@ -423,7 +471,10 @@ void TopicCatalog::ForEachLog(const TopicScope& scope,
 }
 
 void TopicCatalog::RaiseVersion() {
-  if (version() == 0 && !rules()->AnyReplay()) return;
+  if (version() == 0 && !rules()->AnyReplay()) {
+    MutexLock lock(mutex_);
+    if (lacking_table_.empty()) return;
+  }
   version_.fetch_add(1, std::memory_order_acq_rel);
 }
 
@@ -474,6 +525,9 @@ core::ReplayCatalog::Entry TopicCatalog::Open(std::string_view topic) {
   for (int tries = 0; tries < kOpenTriesMax; ++tries) {
     const Rules now = rules();
     const TopicSettings settings = now->For(topic).settings;
+    if (settings.replay != ReplayKind::kDisk && LacksTable(topic)) {
+      return {.error = ErrorCode::kLogNotServed, .replay = true};
+    }
     TopicStore* const store = StoreOf(settings.replay);
     if (made && made_in != settings.replay) StoreOf(made_in)->Delete(topic, {});
     made = {};

@@ -6,9 +6,9 @@
 // The store on disk is opened when a setting asks for it, or at the start if it is there already; a
 // node without topics on disk writes nothing. A log is made by the first publish. While the node
 // runs, a topic whose settings move it from one kind of replay to another loses its log and gets
-// another epoch with the next one. A log on disk that the settings of a *start* do not ask for is
-// kept and not served (a start with the wrong file deletes nothing): it is served again after a
-// start with the right ones, and deleted when the running node is told to put the topic on disk. A
+// another epoch with the next one. But [[topics]] never delete a log. One on disk that the tables
+// of a *start* do not ask for is kept, and refuses publishes: it is served again after a start with
+// the right ones, and deleted when an operator puts the topic on disk while the node runs. A
 // log that messages of its topic went past, because it was not served or its store was offline,
 // goes on in another epoch.
 //
@@ -21,6 +21,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -80,8 +81,8 @@ class TopicCatalog final : public core::ReplayCatalog {
   Status Reopen();
 
   // These end with a call of `done` on topic-changes, when what they changed outlives a crash. An
-  // error of a change that needs the disk leaves everything as it was. ABORTED: messages would go
-  // that a start has kept because its settings did not ask for them.
+  // error of a change that needs the disk leaves everything as it was. ABORTED: a log or its
+  // entries would go.
   void SetConfiguration(std::vector<FilterSettings> configuration,
                         std::function<void(Status)> done);
   // The settings that hold afterwards. ABORTED: messages would go that the change does not allow
@@ -100,8 +101,11 @@ class TopicCatalog final : public core::ReplayCatalog {
     std::function<bool(std::string_view topic)> to_delete{};
     // See MayShrink.
     SettingFields to_shrink = field::kAll;
+    // Not even an empty log on disk may go.
+    bool is_of_tables = false;
 
     static Consent Of(const TopicChange& change);
+    static Consent OfTables();
     bool AllowsDeleting(std::string_view topic) const { return to_delete && to_delete(topic); }
   };
   // Whether the logs here allow these rules. ABORTED: messages would go without consent.
@@ -171,9 +175,9 @@ class TopicCatalog final : public core::ReplayCatalog {
     // In the settings file.
     bool persist = false;
     Consent consent{};
-    // Logs that are served now may go without consent.
-    bool ends_served = false;
     Record record{};
+    // See OverriddenRules.
+    std::string overridden{};
   };
   Status ReadSettings(TopicRules& rules);
   // Makes `next` the rules that hold, and the logs what they say. After an error everything is as
@@ -189,7 +193,11 @@ class TopicCatalog final : public core::ReplayCatalog {
   // On the disk, before these rules hold: whoever reads the logs that they do not serve later must
   // learn that messages went past them.
   void MarkUnserved(const TopicRules& next, const TopicScope& scope);
-  void Conform(const TopicRules& before, const TopicRules& next, const TopicScope& scope);
+  void Conform(const TopicRules& before, const TopicRules& next, const TopicScope& scope,
+               const Consent& consent);
+  // Updates lacking_table_ for the topics in `scope`.
+  void FindLogsWithoutTable(const TopicRules& rules, const TopicScope& scope);
+  bool LacksTable(std::string_view topic) const;
   void ForEachLog(const TopicScope& scope,
                   const std::function<void(TopicStore&, ReplayKind, std::string_view,
                                            const TopicSettings&)>& visit) const;
@@ -203,6 +211,8 @@ class TopicCatalog final : public core::ReplayCatalog {
   Rules rules_ BELFRY_GUARDED_BY(mutex_);
   std::function<void()> on_rules_ BELFRY_GUARDED_BY(mutex_);
   std::optional<std::string> offline_ BELFRY_GUARDED_BY(mutex_);
+  // Topics that have a log on disk, and would be served if a table asked for it.
+  std::set<std::string, std::less<>> lacking_table_ BELFRY_GUARDED_BY(mutex_);
 
   std::optional<TopicRules> recorded_;
   bool in_cluster_ = false;

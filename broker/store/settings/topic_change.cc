@@ -2,11 +2,14 @@
 #include "broker/store/settings/topic_change.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <vector>
 
 #include "broker/store/settings/losses.h"
+#include "common/topic/group_topics.h"
 #include "common/topic/rule_filter.h"
 #include "common/topic/topic.h"
 
@@ -87,10 +90,10 @@ Status CheckOverlaps(const TopicRules& rules, const TopicRules& changed) {
       "prefixes, or reset some of them (see belfry rules)");
 }
 
-// What narrower filters say of the fields that a declaration sets, the lowest precedence first.
+// What narrower filters say of the fields that a change sets, the lowest precedence first.
 std::vector<FilterPart> PartsAbove(const TopicRules& rules, const TopicChange& change,
                                    SettingFields declared) {
-  if (!change.is_filter || !change.is_declaration || change.whole) return {};
+  if (!change.is_filter || change.overrides_narrower || change.whole) return {};
   const std::vector<FilterPart>& parts = rules.run_time().filters;
   std::vector<FilterPart> above;
   for (auto part = parts.begin(); part != parts.end(); ++part) {
@@ -107,6 +110,15 @@ std::vector<FilterPart> PartsAbove(const TopicRules& rules, const TopicChange& c
     if (fields != 0) above.insert(above.begin(), {part->match, part->set.Only(fields)});
   }
   return above;
+}
+
+// Returns the filters that split the topics of `filter` by the settings that `rules` give them.
+std::set<std::string> RegionsOf(const TopicRules& rules, const std::string& filter) {
+  std::set<std::string> regions;
+  for (const RuleLayers::Layer* layer : rules.layers().Below(RuleFilter::Of(filter))) {
+    regions.insert(RuleFilter::Intersect(filter, layer->match));
+  }
+  return regions;
 }
 
 }  // namespace
@@ -166,6 +178,60 @@ StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
     if (on_set) on_set(part.match, /*is_filter=*/true, changed);
   }
   return changed;
+}
+
+std::string OverriddenRules(const TopicRules& rules, const TopicRules& next,
+                            const TopicChange& change) {
+  // Only the broker's own settings work for the state of consumer groups.
+  if (!change.is_filter || change.reset || change.delete_messages ||
+      change.name.starts_with(kGroupStatePrefix)) {
+    return "";
+  }
+  const RuleFilter filter = RuleFilter::Of(change.name);
+  const bool names_replicas = change.replicas && change.replicas_source == ReplicasSource::kUser;
+  std::set<std::string> regions = RegionsOf(rules, change.name);
+  regions.merge(RegionsOf(next, change.name));
+  // A narrower rule inherits the limits that it does not set. One that sets any says what to keep.
+  // Declarations work in any order, because protect_messages looks at the logs themselves.
+  const auto says_what_to_keep = [&change](const PartialSettings& set) {
+    return !change.protect_messages &&
+           set.Sets(field::kRetainAge | field::kRetainBytes | field::kRetainMessages);
+  };
+  std::set<std::string> overridden;
+  next.topics().ForEachChange(
+      rules.topics(), [&](const std::string& topic, const TopicSettings* after) {
+        if (after != nullptr && Tightens(rules.For(topic).settings, *after, /*may_shrink=*/0) &&
+            std::ranges::any_of(rules.run_time().PartsOf(topic, false), says_what_to_keep)) {
+          overridden.insert("the rule " + topic);
+        }
+      });
+  for (const std::string& text : regions) {
+    const RuleFilter region = RuleFilter::Of(text);
+    const TopicSettings before = rules.layers().Below(region).back()->settings();
+    const TopicSettings after = next.layers().Below(region).back()->settings();
+    const bool keeps_less = Tightens(before, after, /*may_shrink=*/0);
+    const bool has_fewer = before.replay == ReplayKind::kDisk && after.replicas < before.replicas;
+    if (!keeps_less && !has_fewer) continue;
+    const auto is_own_rule = [&](const std::string& match) {
+      return RuleFilter::Of(match).Covers(region) && !RuleFilter::Of(match).Covers(filter);
+    };
+    for (const FilterSettings& table : rules.configuration()) {
+      if (is_own_rule(table.match)) overridden.insert("the table " + ShownRule(table.match));
+      if (RuleFilter::Of(table.match).Covers(region)) break;
+    }
+    for (const FilterPart& part : rules.run_time().filters) {
+      const bool is_narrower = filter.Covers(RuleFilter::Of(part.match));
+      const bool is_meant = !(keeps_less && says_what_to_keep(part.set)) &&
+                            (names_replicas || !has_fewer || !HasLog(after));
+      if (!is_own_rule(part.match) || (is_narrower && is_meant)) continue;
+      overridden.insert("the rule " + ShownRule(part.match));
+    }
+  }
+  if (overridden.empty()) return "";
+  constexpr size_t kNamedMax = 3;
+  return fmt::format("messages or replicas that {}{} would keep",
+                     fmt::join(overridden | std::views::take(kNamedMax), ", "),
+                     overridden.size() > kNamedMax ? " and others" : "");
 }
 
 std::set<uint64_t> TightenedReplicas(const TopicRules& rules, const TopicRules& next,

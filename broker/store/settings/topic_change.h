@@ -33,8 +33,9 @@ struct TopicChange {
   bool delete_messages = false;
   // Without delete_messages, not even a field that it names may delete anything.
   bool protect_messages = false;
-  // Of EnsureTopics: it goes beneath the narrower filters that were set at run time.
-  bool is_declaration = false;
+  // A filter goes beneath the narrower ones that were set at run time, unless the change comes from
+  // a node of release 0.6.
+  bool overrides_narrower = false;
   // It fixes all fields, because some node of the cluster knows no other kind of setting.
   bool whole = false;
   ReplicasSource replicas_source = ReplicasSource::kUnknown;
@@ -48,6 +49,11 @@ SettingFields MayShrink(const TopicChange& change);
 using OnSet = std::function<void(const std::string& name, bool is_filter, const TopicRules& rules)>;
 StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
                              const OnSet& on_set = {});
+// Describes the narrower tables and the overlapping filters whose topics keep less, or have fewer
+// replicas, after a change without delete_messages. The text follows "this deletes". Empty: there
+// are none.
+std::string OverriddenRules(const TopicRules& rules, const TopicRules& next,
+                            const TopicChange& change);
 // The replication factors of the logs from which the change may delete something without consent.
 // `next`: the rules with the change in them.
 std::set<uint64_t> TightenedReplicas(const TopicRules& rules, const TopicRules& next,

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "broker/store/settings/topic_rules.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "common/fnv1a.h"
@@ -117,6 +121,27 @@ uint64_t TopicRules::PlacementDigest() const {
     text += rule->match + ' ' + std::to_string(is_on_disk ? rule->settings.replicas + 1 : 0) + '\n';
   }
   return Fnv1a(text) | 1;
+}
+
+uint64_t TopicRules::DiskDigest() const {
+  uint64_t digest = 0;
+  RuleLayers deciding;
+  for (const std::vector<FilterSettings>* rules : {&configuration_, &filters()}) {
+    for (const FilterSettings& rule : *rules | std::views::reverse) {
+      const bool is_on_disk = rule.settings.replay == ReplayKind::kDisk;
+      const ReplayKind kind = is_on_disk ? ReplayKind::kDisk : ReplayKind::kNone;
+      std::set<std::string_view> overridden;
+      for (const Layer* layer : deciding.Below(RuleFilter::Of(rule.match))) {
+        if (layer->values.replay != kind) overridden.insert(layer->match);
+      }
+      if (overridden.empty()) continue;
+      // A sum, because the order of rules that do not meet means nothing.
+      digest +=
+          Fnv1a(fmt::format("{} {}\n{}", is_on_disk, rule.match, fmt::join(overridden, "\n")));
+      deciding.Lay({rule.match, {{.replay = kind}}});
+    }
+  }
+  return digest << 1 | 1;
 }
 
 bool TopicRules::Any(const Test& test) const {

@@ -123,6 +123,9 @@ class TopicRules {
   // Changes when a filter's topics get onto the disk, leave it, or get another number of replicas.
   // Topics that are set by name do not count. Never 0.
   uint64_t PlacementDigest() const;
+  // The same without the numbers of replicas.
+  uint64_t DiskDigest() const;
+  const RuleLayers& layers() const { return *layers_; }
   // Some setting names only some fields, which releases up to 0.3 do not know.
   bool has_partial() const;
   // Some setting has a ReplicasSource, which releases up to 0.5 do not know.

@@ -118,8 +118,10 @@ struct Error {
     kIdempotencyKeyReused = 44,
     // Idempotency keys require a persistent topic.
     kNoIdempotency = 45,
-    // The idempotency key exceeds 256 bytes.
+    // The idempotency key is empty or exceeds 256 bytes.
     kBadIdempotencyKey = 46,
+    // The topic has a log on disk, but no rule of the broker makes it persistent.
+    kLogNotServed = 47,
     // The client was closed.
     kClientClosed = 100,
     // No result arrived in time.

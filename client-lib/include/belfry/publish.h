@@ -64,8 +64,11 @@ struct PublishOptions {
   // They come with the broker's answer, so `ack` is then at least kAccepted.
   bool want_counts = false;
   // Makes the publish safe to repeat for an hour, from any process: see PublishResult::duplicate.
-  // At most 256 bytes; empty means none. Requires a persistent topic, and implies at least kStored.
-  std::string idempotency_key{};
+  // 1 to 256 bytes. Requires a persistent topic, and implies at least kStored.
+  std::optional<std::string> idempotency_key{};
+  // For the belfry command: see the fields of these names in broker.proto.
+  uint64_t idempotency_occurrence = 0;
+  std::string restored_idempotency_key{};
 };
 
 // The result of a publish.

@@ -36,7 +36,7 @@ struct PutOptions {
   // See PublishOptions::timeout.
   std::chrono::milliseconds timeout = std::chrono::seconds(10);
   // See PublishOptions::idempotency_key.
-  std::string idempotency_key{};
+  std::optional<std::string> idempotency_key{};
 };
 
 // The result of Client::GetAsync.

@@ -284,4 +284,50 @@ test("sizes include entries, and the questions name them", async () => {
   await see(page, "dialog", "The key cart-7 of the topic state.carts loses this value (97.7 KiB)");
 });
 
+test("a filter has one row, and its removal names all that goes", async () => {
+  node.belfry("topic", "set", "twice.>", "--replay", "disk");
+  node.belfry("topic", "set", "between.>", "--replay", "memory");
+  node.belfry("topic", "set", "twice.>", "--retain-age", "30d");
+  await open("rules");
+  const rule = page.locator("tr", { hasText: "twice.>" });
+  await see(page, "tr", /twice\.>.*replay on disk, retained for 30d/);
+  assert.equal(await rule.count(), 1);
+  await press(rule, "Remove…");
+  await see(page, "dialog", /replay on disk, retained for 30d.*This turns storage off/);
+});
+
+test("a double click publishes once, fields are trimmed, and an empty publish deletes no entry", async () => {
+  await app.put("state.box", "", "kept");
+  await open("topic/state.box?tab=live");
+  await press(page, "Publish");
+  await see(page, "#publish .note.bad", "would delete the entry");
+  await page.getByLabel("Payload").fill(" text ");
+  await page.getByLabel("Key").fill(" ann ");
+  await page.getByRole("button", { name: "Publish", exact: true }).hover();
+  for (const clickCount of [1, 2]) {
+    await page.mouse.down({ clickCount });
+    await page.mouse.up({ clickCount });
+    await see(page, "#publish .note.good", "Stored at offset 1");
+  }
+  await app.put("state.box", "last", "x");
+  assert.equal(node.rows("topic", "show", "state.box")[0].head, 3);
+  assert.deepEqual(node.rows("get", "state.box").map(({ payload }) => payload).sort(), [" text ", "kept", "x"]);
+  assert.equal(node.belfry("get", "state.box", "ann"), " text \n");
+});
+
+test("the question before a deletion names the jobs and dead letters that wait", async () => {
+  const worker = await app.work("mail", "log.mail", () => Promise.reject(new Error("down")), { maxAttempts: 1 });
+  await store("log.mail", "fails");
+  await eventually("it is a dead letter", () => node.rows("group", "show", "mail")[0].dead_waiting === 1);
+  await worker.close();
+  await times(3, () => store("log.mail", "waits"));
+  await eventually("the jobs wait", () => node.rows("group", "show", "mail")[0].lag === 3);
+  for (const [topic, text] of [["log.mail", "3 jobs that the consumer group mail has not finished"], ["belfry.dead.mail", "1 dead letter of the consumer group mail"]]) {
+    await page?.close();
+    await open(`topic/${topic}`);
+    await press(page, "Delete…");
+    await see(page, "dialog", text);
+  }
+});
+
 test("no page has failed", () => assert.deepEqual(problems, []));

@@ -45,6 +45,16 @@ async function nothingWasPublished(marker) {
   assert.ok(!socket.all("e").includes(EVENT.data));
 }
 
+test("a repeated request with an Idempotency-Key triggers its events once", async () => {
+  const post = async (route, json, key) => (await call(route, json, { later: (request) => (request.headers = { "idempotency-key": key }) })).status;
+  const event = (data) => ({ name: "once", channel: "news", data });
+  for (let round = 0; round < 2; round++) assert.equal(await post("/events", event("a"), "k"), 200);
+  assert.equal(await post("/events", event("other"), "k"), 422);
+  assert.equal(await post("/events", event("other"), ""), 400);
+  for (const batch of [["b", "c"], ["c", "d"]]) assert.equal(await post("/batch_events", { batch: batch.map(event) }, "l"), 200);
+  await becomes(() => socket.all("once"), ["a", "b", "c", "d"]);
+});
+
 test("a path prefix, any origin, escaped values and a clock that is a little wrong are accepted", async () => {
   for (const options of [{ prefix: "/behind/proxy" }, { params: { auth_timestamp: now() - 400 } }, { params: { auth_timestamp: now() + 400 } },
     { later: (request) => (request.headers = { origin: "https://other.example" }) }]) {

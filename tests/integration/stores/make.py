@@ -225,8 +225,10 @@ def text_of(value: Any, depth: int = 0) -> str:
 
 
 def keep(folder: pathlib.Path, target: pathlib.Path, expected: Json) -> None:
-    """Copies what a later release opens: without lock files, and without RocksDB's OPTIONS, which it does not read."""
-    shutil.copytree(folder, target, ignore=shutil.ignore_patterns("LOCK", "lock", "OPTIONS-*", "ports", "run"))
+    """Copies what a later release opens: without lock files, and without RocksDB's OPTIONS, which it does not read.
+    Without `origin`, the copy counts as adopted."""
+    left_out = shutil.ignore_patterns("LOCK", "lock", "OPTIONS-*", "origin", "ports", "run")
+    shutil.copytree(folder, target, ignore=left_out)
     (target / "expected.json").write_text(text_of(expected) + "\n")
     name = os.uname().nodename.encode()
     for path in target.rglob("*"):

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Makes a data directory with the idempotency keys of a publish and of an increment.
+"""Makes a data directory with the idempotency keys of publishes, of an increment and of a series.
 
-usage: make_idempotency.py BIN FOLDER     BIN: the programs of the release; FOLDER: a new one, as stores/idempotency-1
+usage: make_idempotency.py BIN FOLDER     BIN: the programs of the release; FOLDER: a new one, as stores/idempotency-2
 
 The broker sees a made-up boot ID. Time between two boots does not count, so the keys never expire.
 """
@@ -16,11 +16,13 @@ import make
 import make_settings
 
 PUBLISHES = (("pub", "shop.orders", "two loaves", "--key", "ann", "--idempotency-key", "order-7"),
-             ("put", "shop.flags", "visits", "--add", "-3", "--idempotency-key", "visit-1"))
+             ("put", "shop.flags", "visits", "--add", "-3", "--idempotency-key", "visit-1"),
+             ("pub", "shop.orders", "tea", "--idempotency-key", "chosen:1"))
 
 
 def fill(broker: make.Broker) -> make.Json:
     broker.belfry("pub", "shop.orders", "without a key", "--ack", "stored")
+    broker.belfry("pub", "shop.orders", "salt", "--count", "2", "--idempotency-key", "import")
     return {"publishes": [(words, json.loads(broker.belfry(*words, "--json"))) for words in PUBLISHES]}
 
 

@@ -52,7 +52,6 @@ class ResumeRun {
       const bool restores = round != 0 && random_.OneIn(4);
       const size_t steps_per_kill = random_.OneIn(3) ? random_.Between(100, 400) : 0;
       const bool lags = random_.OneIn(3);
-      may_lag_long_ = !restores && steps_per_kill == 0 && !clients_.may_leave();
       const size_t backup_at = random_.Below(kSteps);
       const size_t restore_at = random_.Between(backup_at, kSteps - 1);
       for (size_t step = 0; step < kSteps && history().problem().empty(); ++step) {
@@ -109,10 +108,9 @@ class ResumeRun {
   void Lag() {
     const Duration time = std::chrono::milliseconds(random_.Below(1500));
     if (random_.OneIn(2)) return scheduler_.StallOne(3 * time);
-    // A reader must not leave while hints lag for longer than it takes to forget a log: see "Losses
-    // without a gap" in docs/reference/gaps.md.
-    const int times = may_lag_long_ ? 6 : 1;
-    if (may_lag_long_) history().Excuse(PublishHistory::InMemory);
+    // Six times as long is longer than it takes to forget a log.
+    const int times = random_.OneIn(2) ? 6 : 1;
+    if (times != 1) history().Excuse(PublishHistory::InMemory);
     if (clock_.Now() > hints_lag_until_ + kStep) hints_lag_until_ = clock_.Now() + times * time;
   }
   void RestartFrom(const std::string& files) {
@@ -149,7 +147,6 @@ class ResumeRun {
   ManualClock clock_;
   size_t ticks_ = 0;
   Instant hints_lag_until_{};
-  bool may_lag_long_ = false;
   std::set<std::string> with_logs_;
   ResumeResult result_;
   std::optional<SingleProcess> process_;

@@ -2,7 +2,7 @@
 // Changes: the dialog that asks first, and the line that reports the result.
 import { h, render } from "./dom.js";
 import { sentence } from "./format.js";
-import { button, form } from "./parts.js";
+import { button, form, valuesOf } from "./parts.js";
 import { refresh } from "./watch.js";
 
 const TOAST_MS = 12_000;
@@ -52,7 +52,7 @@ export function ask({ title, body, action, destroys, warning = () => null, run }
       warned && h("p.note.warn", { role: "status" }, warned)));
   }
   dialog.oninput = ({ target }) => {
-    warned = warning(Object.fromEntries(new FormData(target.form)));
+    warned = warning(valuesOf(target.form));
     show(isBusy);
   };
   async function submit(values) {

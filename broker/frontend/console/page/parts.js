@@ -94,12 +94,16 @@ export const field = (label, input) => h("label.field", h("span", label), input)
 export const textInput = (name, attributes = {}) =>
   h("input", { name, type: "text", autocomplete: "off", autocapitalize: "off", spellcheck: "false", ...attributes });
 
-/** A form that calls `submit` with its values by name. */
+/** A form's values by name. Those of one-line fields are trimmed, because pasted names come with spaces. */
+export const valuesOf = (element) =>
+  Object.fromEntries([...new FormData(element)].map(([name, value]) => [name, element.elements[name].type === "text" ? value.trim() : value]));
+
+/** A form that calls `submit` with its values. */
 export const form = (kind, submit, ...body) => h("form", {
   class: kind,
   onsubmit: (event) => {
     event.preventDefault();
-    submit(Object.fromEntries(new FormData(event.target)));
+    submit(valuesOf(event.target));
   },
 }, body);
 

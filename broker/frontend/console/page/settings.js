@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topic settings: as text, in a dialog that changes them, and as the list of rules (belfry rules).
-import { call, pollList } from "./api.js";
-import { ask } from "./dialog.js";
+import { call, list, pollList } from "./api.js";
+import { act, ask } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, plural, sentence, visible } from "./format.js";
 import { listing } from "./incomplete.js";
@@ -131,20 +131,38 @@ const addRule = () => ask({
   run: (values) => setTopic(values, changesOf({}, values)),
 });
 
-const removeRule = (rule) => ask({
+const keyOf = ({ source, kind, filter }) => `${source} ${kind} ${filter}`;
+
+// The broker lists a filter once for each change whose fields still count, the latest first.
+const wholeRules = (parts) => [...Map.groupBy(parts, keyOf).values()].map((same) => ({
+  ...same[0],
+  settings: Object.fromEntries(Object.keys(same[0].settings).map((name) => [name, same.map(({ settings }) => settings[name]).find((value) => value !== null) ?? null])),
+}));
+
+// The page may show only the first rules, or be out of date.
+const withAllFields = (open) => (shown) => act(async () => {
+  const rule = wholeRules((await list("ListTopicRules", {})).items).find((each) => keyOf(each) === keyOf(shown));
+  if (!rule) throw new Error("the rule no longer exists");
+  open(rule);
+});
+
+const changeRule = withAllFields((rule) => edit("Change the rule", rule, rule.settings));
+
+const removeRule = withAllFields((rule) => ask({
   title: "Remove this rule?",
   body: [
     h("p", "These settings no longer apply to ", nameOf(rule), ":"),
     h("p.quote", settingsText(rule.settings)),
+    rule.settings.replay && rule.settings.replay !== "none" && h("p", "This turns storage off: new messages are no longer stored, unless another rule has replay."),
     h("p", "The other rules apply instead. If that would delete messages, you are asked again."),
   ],
   action: "Remove rule",
   destroys: true,
   run: () => setTopic(rule),
-});
+}));
 
 const ruleButtons = (rule) => rule.source !== "configuration" && !rule.filter.startsWith("belfry.group.") &&
-  [button("Change…", () => edit("Change the rule", rule, rule.settings), "plain"), button("Remove…", () => removeRule(rule), "plain")];
+  [button("Change…", changeRule(rule), "plain"), button("Remove…", removeRule(rule), "plain")];
 
 export function rulesPage() {
   const { limit, more } = growingLimit("rules", 200);
@@ -161,8 +179,8 @@ export function rulesPage() {
     topicTabs("rules"),
     h("p.faint", "A topic takes each setting from the first rule that matches it and sets it."),
     loaded(pollList("ListTopicRules", {}, { limit }, { periodMs: 5000 }), (rules) => [
-      listing({ rows: rules.items, missing: rules.missing, stored: true, whether: "there are rules", nothing },
-        (rows) => table(columns, rows, ({ source, kind, filter }) => `${source} ${kind} ${filter}`)),
+      listing({ rows: wholeRules(rules.items), missing: rules.missing, stored: true, whether: "there are rules", nothing },
+        (rows) => table(columns, rows, keyOf)),
       rules.more && more,
     ]),
   ];

@@ -111,7 +111,8 @@ function publishOf({ topic, settings }, { payload, format, key, headers }) {
   if (format === "hex" && !/^([0-9a-f]{2})*$/i.test(digits)) throw new Error("a payload in hex has pairs of the digits 0-9 and a-f");
   const encoded = format === "hex" ? encodeBytes(Uint8Array.from(digits.match(/../g) ?? [], (pair) => parseInt(pair, 16))) : encode(payload);
   if (atob(encoded).length > PUBLISH_BYTES_MAX) throw new Error("the console publishes payloads of up to 128 KiB; for more, use belfry pub");
-  if (encoded === "" && key !== "" && settings.keys > 0) throw new Error("an empty payload would delete the entry; do that under Entries");
+  const isIncrement = /^\s*belfry-add\s*[:=]/m.test(headers);
+  if (encoded === "" && settings.keys > 0 && !isIncrement) throw new Error("an empty payload would delete the entry; do that under Entries");
   return {
     topic,
     payload: encoded,
@@ -119,7 +120,7 @@ function publishOf({ topic, settings }, { payload, format, key, headers }) {
     headers: headers.split("\n").filter((line) => line.trim()).map((line) => {
       const [, name, value] = line.match(/^\s*([^:=\s]+)\s*[:=] ?(.*)$/) ?? [];
       if (!name) throw new Error(`write the header "${line}" as name: value`);
-      return { key: name, value: encode(value) };
+      return { key: name, value: encode(value.trim()) };
     }),
     ack: settings.replay === "none" ? "ACK_LEVEL_ACCEPTED" : "ACK_LEVEL_STORED",
   };
@@ -150,13 +151,13 @@ export function publishView(topic) {
     box.busy = false;
     redraw();
   };
-  const submitOnControlEnter = (event) => event.key === "Enter" && (event.ctrlKey || event.metaKey) ? event.target.form.requestSubmit() : undefined;
+  const submitOnControlEnter = (event) => event.key === "Enter" && !event.repeat && (event.ctrlKey || event.metaKey) ? event.target.form.requestSubmit() : undefined;
   return section({ id: "publish", title: "Publish" }, form("card", submit,
     field("Payload", h("textarea", { ...drafted("payload"), rows: 5, spellcheck: "false", placeholder: '{"text": "hello"}', onkeydown: submitOnControlEnter })),
     h("div.pair",
       field("Key", textInput("key", { ...drafted("key"), placeholder: "optional" })),
       field("Written as", h("select", drafted("format"), h("option", { value: "text" }, "text"), h("option", { value: "hex" }, "hex")))),
     field("Headers", h("textarea", { ...drafted("headers"), rows: 2, spellcheck: "false", placeholder: "name: value, one per line" })),
-    h("button.primary", box.busy ? "Publishing…" : "Publish"),
+    h("button.primary", { onclick: (event) => void (event.detail > 1 && event.preventDefault()) }, box.busy ? "Publishing…" : "Publish"),
     h("div", { role: "status" }, box.result && note(...box.result))));
 }

@@ -2,7 +2,7 @@
 // The page of one topic: what belfry topic show prints, and tabs for its messages.
 import { call, get, pollList } from "./api.js";
 import { noClient, subscriptionTable } from "./clients.js";
-import { ask } from "./dialog.js";
+import { act, ask } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, plural, rate, visible } from "./format.js";
 import { entriesView, historyView } from "./history.js";
@@ -17,7 +17,7 @@ import { contentsText, entriesText, messageCount, messagesText, sizeOf, sizePart
 import { publishView, tailView } from "./tail.js";
 import { doubtNote, lastPublish, unservedBadge } from "./topics.js";
 import { poll } from "./watch.js";
-import { isFilter } from "./wildcards.js";
+import { isFilter, matches } from "./wildcards.js";
 
 const PROBLEMS = { OWNER_AWAY: ", because it has no leader that this node can reach", STORE_OFFLINE: ", because its store is offline" };
 
@@ -91,7 +91,28 @@ function summaryOf(topic) {
   ];
 }
 
-function deleteTopic(status) {
+// What consumer groups still have to do with the topic's messages, as items of a list.
+async function waitingIn(topic) {
+  const { groups } = await get("status.json", { cluster: "" }, new AbortController().signal);
+  const readers = groups.filter(({ filter }) => matches(filter, topic) && (filter.startsWith("belfry.") || !topic.startsWith("belfry.")));
+  const owner = /^belfry\.(dead|group)\.(.+)/.exec(topic);
+  const [own, ...others] = await Promise.all([owner?.[2], ...readers.map(({ group }) => group)].map((group) =>
+    group && call("GetGroup", { group }).catch((error) => (error.code === "NOT_FOUND" ? null : Promise.reject(error)))));
+  const jobsOf = (group, isExact) => group?.lag > 0 && `${isExact ? "" : "up to "}${plural(group.lag, "job")} that the consumer group ${visible(group.group)} has not finished`;
+  return [
+    ...others.map((group) => jobsOf(group, group?.filter === topic)),
+    own && owner[1] === "group" && jobsOf(own, true),
+    own && owner[1] === "dead" && own.dead_waiting !== 0 &&
+      `${own.dead_waiting === null ? "the dead letters" : plural(own.dead_waiting, "dead letter")} of the consumer group ${visible(own.group)}, neither retried nor discarded`,
+  ];
+}
+
+const deleteTopic = (status) => act(async () => {
+  const unknownJobs = () => ["the jobs and dead letters that wait in it, whose number is unknown while a consumer group is unavailable"];
+  askToDelete(status, status.settings.replay === "none" && !status.unserved ? [] : await waitingIn(status.topic).catch(unknownJobs));
+});
+
+function askToDelete(status, waiting) {
   const { topic, log, unserved, problem, settings, settings_from, subscribers } = status;
   const onReplicas = (replicas) => (replicas > 1 ? `, on all ${replicas} replicas` : "");
   const goes = [
@@ -99,6 +120,7 @@ function deleteTopic(status) {
     !log && problem && "its messages and entries, whose number is unknown while its log is unavailable",
     topic.startsWith("belfry.group.") ? "the consumer group that it stores, with its position"
       : log?.values > 0 && `its ${entriesText(log)}, including members and leases`,
+    ...waiting,
     unserved && `its unserved log, with ${contentsText(unserved.log)}${onReplicas(unserved.replicas)}`,
     settings_from === "run_time" && "its own settings",
   ];
@@ -124,7 +146,7 @@ function unservedNote(topic) {
     `An unserved log with ${contentsText(log)} stays on the disk of `, replicas > 1 ? `${replicas} nodes` : node_id ? ["node ", link("node", node_id)] : "this node",
     ". The topic's settings no longer have replay on disk, so no client can read the log, and retention does not apply to it. ",
     'To keep it, see "A topic lost its log after a restart" in the troubleshooting guide before you change the settings. ',
-    hasFullAccess() && button("Delete the log…", () => deleteTopic(topic), "plain"));
+    hasFullAccess() && button("Delete the log…", deleteTopic(topic), "plain"));
 }
 
 const noHistory = (topic) => h("div.empty", h("strong", "This topic has no history"),
@@ -159,7 +181,7 @@ export function topicPage({ name, parameters }) {
       parent: ["Topics", "topics"],
       title: name,
       badges: topic && [badge(topic.settings.replay === "none" ? "live" : `replay ${replayText(topic.settings)}`), topic.settings.keys > 0 && badge("key-value"), unservedBadge(topic)],
-      actions: canDelete && button("Delete…", () => deleteTopic(topic), "danger"),
+      actions: canDelete && button("Delete…", deleteTopic(topic), "danger"),
     }),
     tabs("Topic", [tab("Summary"), tab("Live", "live"), tab("History", "history"), tab("Entries", "entries")]),
     loaded(found, () => [

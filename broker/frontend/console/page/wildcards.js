@@ -5,6 +5,13 @@ import { visible } from "./format.js";
 /** Whether a segment is * or >. The names of Redis channels that start with $ are never filters. */
 export const isFilter = (name) => !name.startsWith("$") && /(^|\.)[*>](\.|$)/.test(name);
 
+export function matches(filter, topic) {
+  const [wanted, given] = [filter.split("."), topic.split(".")];
+  const isOpen = wanted.at(-1) === ">";
+  return (isOpen ? given.length >= wanted.length : given.length === wanted.length) &&
+    wanted.every((segment, i) => segment === given[i] || segment === "*" || (isOpen && i === wanted.length - 1));
+}
+
 const MQTT_SEGMENT = /(?<=^|[./])[#+](?=[./]|$)/g;
 
 /**

@@ -61,6 +61,8 @@ std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& req
   if (!request.HasType(belfry::http::kFormType)) {
     return Refuse(requester, 415, "send the update as application/x-www-form-urlencoded");
   }
+  const auto key = api::RequestKey::OfHeaders(request.headers);
+  if (!key.ok()) return Refuse(requester, key.status());
   const auto form = ReadForm(request.body, requester.admission());
   if (!form.ok()) return Refuse(requester, form.status());
   core::Broker& broker = requester.broker();
@@ -100,7 +102,7 @@ std::unique_ptr<Exchange> PublishUpdate(Requester& requester, const Request& req
   });
   auto publishing = std::make_unique<UpdatePublishing>(
       requester, update->id.empty() ? IdOfTime(broker.WallUnixMicros()) : update->id);
-  if (publishing->Take(update->Messages())) return nullptr;
+  if (publishing->Take(update->Messages(), *key)) return nullptr;
   return publishing;
 }
 

@@ -90,6 +90,9 @@ TEST(TopicRules, ErrorsNameTheLine) {
       AllOf(StartsWith("belfry.toml:3:"), HasSubstr("one of \"none\", \"memory\", \"disk\"")));
   EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"a\"\n[[topics]]\nmatch = \"a\"\n"),
               AllOf(StartsWith("belfry.toml:3:"), HasSubstr("already appears on line 1")));
+  EXPECT_THAT(RuleErrorOf("[[topics]]\nmatch = \"a.>\"\n[[topics]]\nmatch = \"a.b.*\"\n"),
+              AllOf(StartsWith("belfry.toml:3:"), HasSubstr("put the narrower table first")));
+  EXPECT_EQ(RuleErrorOf("[[topics]]\nmatch = \"a.*\"\n[[topics]]\nmatch = \"*.b\"\n"), "no error");
 }
 
 TEST(TopicRules, CopiesNeedNodesAndADisk) {

@@ -22,11 +22,6 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-class NoListener final : public core::CommitListener {
- public:
-  void OnCommits(std::vector<core::Commit>) override {}
-};
-
 // A log in memory under the numbers that a disk would have.
 class PretendedDisk final : public store::TopicStore {
  public:
@@ -93,7 +88,7 @@ class StoreHostTest : public testing::Test {
 
   const test::TempFolder folder_;
   config::Config config_;
-  NoListener listener_;
+  core::NoCommitListener listener_;
   ManualClock clock_;
   std::vector<std::string> lines_;
   observability::Log log_{clock_, observability::LogLevel::kInfo, observability::LogFormat::kText,

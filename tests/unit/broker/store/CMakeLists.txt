@@ -9,15 +9,15 @@ belfry_test(store_memory_test
 belfry_test(store_test
   SOURCES recovery/recovery_test.cc disk/retention_clock_test.cc rocks/space_watch_test.cc disk/storage_times_test.cc
           rocks/store_format_test.cc recovery/tip_file_test.cc recovery/visible_file_test.cc
-          recovery/write_probe_test.cc
+          recovery/write_probe_test.cc files/origin_file_test.cc
   THREADS disk/producer_sweep_test.cc rocks/rocks_store_test.cc disk/value_rows_test.cc disk/write_group_test.cc
   DEPS belfry_places belfry_store belfry_observability fmt::fmt
   LABELS unit EXTENDED SpaceWatchTest.*:RocksStoreOnSmallDiskTest.*)
 belfry_test(disk_log_test
   THREADS disk/disk_damage_test.cc disk/disk_full_test.cc disk/disk_keeper_test.cc disk/disk_log_test.cc
           disk/disk_recovery_test.cc disk/disk_retention_test.cc disk/moving_log_test.cc disk/recent_values_test.cc
-          backup/restoring_test.cc
-  DEPS belfry_test_support belfry_log_harness belfry_replicas_disk belfry_store
+          backup/restoring_test.cc rocks/row_kinds_test.cc
+  DEPS belfry_test_support belfry_log_harness belfry_places belfry_replicas_disk belfry_store
   LABELS unit TIMEOUT 600 EXTENDED DiskFullTest.*:DiskKeeperTest.AFullDisk*)
 
 belfry_test(topic_catalog_test

@@ -106,6 +106,34 @@ TEST_F(DefaultReplicas, ARestoreOntoOneNodePinsNothing) {
   EXPECT_EQ(Of("one.a"), 1U);
 }
 
+TEST_F(DefaultReplicas, ATopicThatStopsBeingAsyncFollowsUnlessAUserChoseOneReplica) {
+  const auto ends_async = [this](const std::string& name) {
+    return EndsAsync(
+        rules_, {.name = name, .is_filter = name.ends_with('>'), .durability = Durability::kSync});
+  };
+  rules_.SetConfiguration({{"table.>", {.replay = kOnDisk, .durability = Durability::kAsync}}});
+  Set("rule.>", {.replay = kOnDisk, .durability = Durability::kAsync});
+  Set("chosen.>", {.replay = kOnDisk, .durability = Durability::kAsync, .replicas = 1});
+  Set("sync.>", {.replay = kOnDisk});
+  for (const auto* name : {"table.>", "table.a", "rule.>", "rule.a"}) {
+    EXPECT_TRUE(ends_async(name)) << name;
+  }
+  for (const auto* name : {"chosen.>", "chosen.a", "sync.>"})
+    EXPECT_FALSE(ends_async(name)) << name;
+  Set("table.>", {.durability = Durability::kSync});
+  SetDefault(3);
+  EXPECT_EQ(Of("table.a"), 3U);
+}
+
+TEST_F(DefaultReplicas, ASingleReplicaIsReportedOnlyIfNobodyChoseIt) {
+  Set("chosen.>", {.replay = kOnDisk, .replicas = 1});
+  Set("fast.>", {.replay = kOnDisk, .durability = Durability::kAsync});
+  EXPECT_EQ(DescribeSingleReplicas(rules_, {}, 3), "");
+  Set("log.>", {.replay = kOnDisk});
+  EXPECT_THAT(DescribeSingleReplicas(rules_, {}, 3), testing::HasSubstr("cluster replicas 3"));
+  EXPECT_THAT(DescribeSingleReplicas(rules_, {}, 2), testing::HasSubstr("cluster add"));
+}
+
 TEST_F(DefaultReplicas, ATableThatIsOverriddenNeedsNoHome) {
   rules_.SetConfiguration({{"fast.>", {.replay = kOnDisk, .durability = Durability::kAsync}}});
   EXPECT_EQ(rules_.Example(IsSingleReplica), "fast.>");

@@ -49,12 +49,16 @@ class MovingLogTest : public testing::TestWithParam<Way> {
   bool Move(size_t bytes = 1000) { return Move(old_, new_, bytes); }
   bool Move(LogHarness& from, LogHarness& to, size_t bytes) {
     MovingPlace place = {.producer = producer_};
-    for (const MovingLog& log : to.log().Arriving()) place.next = log.next;
+    for (const MovingLog& log : to.log().Arriving()) {
+      place.next = log.next;
+      place.copied_keys = log.copied_keys;
+    }
     std::string rows;
     EXPECT_EQ(from.log().Export(kTopic, bytes, place, rows), Status());
     producer_ = place.producer;
     const auto whole = to.log().Import(rows, [this](std::string_view) {
-      return core::TopicSettings{.replay = core::ReplayKind::kDisk, .retain_messages = kept_};
+      return core::TopicSettings{
+          .replay = core::ReplayKind::kDisk, .retain_age = kept_for_, .retain_messages = kept_};
     });
     EXPECT_EQ(whole.status(), Status());
     return whole.ok() && !whole->empty();
@@ -65,6 +69,7 @@ class MovingLogTest : public testing::TestWithParam<Way> {
   }
 
   uint64_t kept_ = 0;
+  Duration kept_for_{};
   std::string producer_;
   LogHarness old_{GetParam().from};
   LogHarness new_{GetParam().to};
@@ -130,6 +135,23 @@ TEST_P(MovingLogTest, RetentionDuringTheMoveCarriesOverAsTheFloor) {
   new_.PublishAndWait(New(), "p", {{41, 1}});
   new_.Trim();
   EXPECT_EQ(New()->floor(), 36u);
+}
+
+TEST_P(MovingLogTest, MessagesKeepTheirAges) {
+  kept_for_ = std::chrono::hours(10);
+  Publish(1, 10);
+  old_.clock().Advance(std::chrono::hours(4));
+  Publish(11, 20);
+  old_.clock().Advance(std::chrono::hours(4));
+  new_.clock().Advance(std::chrono::hours(100));
+  MoveAll();
+  new_.Close();
+  ASSERT_TRUE(new_.Open());
+  for (const auto& [hours, floor] : {std::pair{1, 0U}, {2, 10U}, {2, 10U}, {2, 20U}}) {
+    new_.clock().Advance(std::chrono::hours(hours));
+    new_.Trim();
+    EXPECT_EQ(New()->floor(), floor);
+  }
 }
 
 TEST_P(MovingLogTest, AReaderResumesFromItsCheckpointInTheOldStore) {

@@ -26,28 +26,50 @@ class MemoryLogTest : public testing::Test, private core::CommitListener {
     return topic->head() != head;
   }
 
+  void Wait(int seconds) {
+    for (; seconds > 0; --seconds) {
+      clock_.Advance(std::chrono::seconds(1));
+      log_.Trim({});
+      for (const auto& task : std::exchange(tasks_, {})) task();
+    }
+  }
+
+  bool is_delivery_late_ = false;
+  std::function<void()> on_delivery_;
+  std::vector<std::function<void()>> tasks_;
   ManualClock clock_;
   core::MemoryBudget budget_{kLimit, 1};
   MemoryLog log_{*this,
                  clock_,
-                 {.dispatcher = [](const auto& /*task*/) {},
+                 {.dispatcher = [this](auto task) { tasks_.push_back(std::move(task)); },
                   .readers = [](const auto& /*task*/) {},
                   .budget = &budget_,
                   .empty_logs = {.kept = 0}}};
 
  private:
   void OnCommits(std::vector<core::Commit> /*commits*/) override {}
+  void AwaitDelivery(const std::function<void()>& done) override {
+    on_delivery_ = done;
+    if (!is_delivery_late_) done();
+  }
 };
 
 TEST_F(MemoryLogTest, ForgetsALogThatNeverGotAMessage) {
   log_.Create("refused", {});
   ASSERT_TRUE(Publish(log_.Create("stored", {}), 1));
-  for (int second = 0; second < 3; ++second) {
-    clock_.Advance(std::chrono::seconds(1));
-    log_.Trim({});
-  }
+  Wait(3);
   EXPECT_FALSE(log_.Find("refused"));
   EXPECT_TRUE(log_.Find("stored"));
+}
+
+TEST_F(MemoryLogTest, KeepsAnExpiredLogWhileItsMessagesAreOnTheirWay) {
+  is_delivery_late_ = true;
+  ASSERT_TRUE(Publish(log_.Create("room", {.retain_age = std::chrono::seconds(1)}), 1));
+  Wait(10);
+  ASSERT_TRUE(log_.Find("room"));
+  on_delivery_();
+  Wait(2);
+  EXPECT_FALSE(log_.Find("room"));
 }
 
 TEST_F(MemoryLogTest, AFullTopicStopsBeforeSessionsAreRefusedAndCanShrinkAgain) {

@@ -20,6 +20,13 @@ TEST(Recovery, ACleanEndKeepsAll) {
   ExpectWhole(evidence, true, true);
 }
 
+TEST(Recovery, ACopyProvesNothing) {
+  Evidence evidence = Whole();
+  evidence.tip->clean = true;
+  evidence.is_copy = true;
+  ExpectWhole(evidence, false, false);
+}
+
 TEST(Recovery, AnUncleanEndKeepsWhatIsSynced) {
   ExpectWhole(Whole(), true, false);
   Evidence ahead = Whole();

@@ -21,11 +21,6 @@ namespace {
 using testing::HasSubstr;
 using testing::UnorderedElementsAre;
 
-class NoListener final : public core::CommitListener {
- public:
-  void OnCommits(std::vector<core::Commit>) override {}
-};
-
 const TopicSettings kMemory = {.replay = ReplayKind::kMemory};
 const TopicSettings kDisk = {.replay = ReplayKind::kDisk};
 
@@ -139,7 +134,7 @@ class TopicCatalogTest : public testing::Test {
   }
 
   test::TempFolder folder_;
-  NoListener listener_;
+  core::NoCommitListener listener_;
   ManualClock clock_;
   Workers workers_{"test", 1};
   MemoryLog memory_{listener_, clock_, LogOptions()};
@@ -294,7 +289,9 @@ TEST_F(TopicCatalogTest, AStartWithOtherRulesDeletesNothing) {
   Begin({{"t", kDisk}});
   const core::Epoch epoch = EpochOf("t");
   Begin({}, true);
-  EXPECT_FALSE(catalog_->Open("t").replay);
+  EXPECT_NE(catalog_->version(), 0u) << "publishers must ask";
+  EXPECT_EQ(catalog_->Open("t").error, ErrorCode::kLogNotServed);
+  EXPECT_FALSE(catalog_->Open("other").replay);
   EXPECT_TRUE(disk_.Find("t")) << "kept";
   EXPECT_THAT(List({FilterKind::kWildcard, ">"}), testing::IsEmpty()) << "and not served";
   Begin({{"t", kDisk}}, true);
@@ -389,7 +386,7 @@ TEST_F(TopicCatalogTest, SettingsThatCannotBeWrittenDeleteNothing) {
   EXPECT_FALSE(Change(change).ok());
   ASSERT_TRUE(disk_.Find("d"));
   EXPECT_EQ(disk_.Find("d")->epoch(), epoch);
-  EXPECT_FALSE(catalog_->Open("d").replay);
+  EXPECT_EQ(catalog_->Open("d").error, ErrorCode::kLogNotServed);
   change = {.name = "m", .replay = ReplayKind::kNone, .delete_messages = true};
   EXPECT_FALSE(Change(change).ok());
   EXPECT_EQ(EpochOf("m"), in_memory);
@@ -412,8 +409,43 @@ TEST_F(TopicCatalogTest, AReloadDeletesNothingThatAStartHasKept) {
   const Status refused = Reload({{"d", kDisk}, {"m", kMemory}});
   EXPECT_THAT(MessageOf(refused), HasSubstr("deletes 2 messages of topic d; restart the broker"));
   EXPECT_TRUE(disk_.Find("d"));
-  EXPECT_TRUE(Reload({}).ok()) << "what is served goes as the file says";
-  EXPECT_FALSE(memory_.Find("m"));
+}
+
+TEST_F(TopicCatalogTest, AReloadRemovesNoLogAndNoEntry) {
+  const FilterSettings keys = {"k", {.replay = ReplayKind::kDisk, .keys = 10}};
+  const FilterSettings orders = {"orders.>", kDisk};
+  const FilterSettings memory = {"m", kMemory};
+  Begin({orders, memory, keys});
+  const auto log = catalog_->Open("orders.eu").topic;
+  log->Commit(2, 1);
+  catalog_->Open("m").topic->Commit(3, 1);
+  catalog_->Open("k").topic->SetValues(1);
+  for (const auto& [tables, loss] : std::vector<std::pair<std::vector<FilterSettings>, std::string>>{
+           {{{"order.>", kDisk}, memory, keys}, "2 messages of topic orders.eu"},
+           {{{"orders.>", kMemory}, memory, keys}, "2 messages of topic orders.eu"},
+           {{orders, keys}, "3 messages of topic m"},
+           {{orders, memory, {"k", kDisk}}, "1 key-value entry of topic k"}}) {
+    EXPECT_THAT(MessageOf(Reload(tables)),
+                testing::AllOf(HasSubstr(loss), HasSubstr("belfry topic delete")));
+    EXPECT_EQ(catalog_->Open("orders.eu").topic.get(), log.get());
+  }
+  log->RaiseFloor(2);
+  EXPECT_THAT(MessageOf(Reload({memory, keys})), HasSubstr("the empty log of topic orders.eu"));
+  EXPECT_TRUE(Reload({orders, {"m", {.replay = ReplayKind::kMemory, .retain_messages = 1}}, keys}).ok());
+  EXPECT_EQ(deleted_, "");
+  ASSERT_TRUE(Delete("orders.eu").ok());
+  EXPECT_TRUE(Reload({memory, keys}).ok());
+}
+
+TEST_F(TopicCatalogTest, AnUnservedLogRefusesPublishesUntilAnOperatorDecides) {
+  Begin({{"t.*", kDisk}});
+  for (const char* topic : {"t.deleted", "t.live"}) catalog_->Open(topic).topic->Commit(1, 1);
+  Begin({{"t.*", kMemory}}, true);
+  EXPECT_EQ(catalog_->Open("t.deleted").error, ErrorCode::kLogNotServed);
+  ASSERT_TRUE(Delete("t.deleted").ok());
+  EXPECT_TRUE(catalog_->Open("t.deleted").topic);
+  ASSERT_TRUE(Change({.name = "t.live", .replay = ReplayKind::kNone}).ok());
+  EXPECT_FALSE(catalog_->Open("t.live").replay);
 }
 
 TEST_F(TopicCatalogTest, WhatIsRefusedOpensNoStore) {

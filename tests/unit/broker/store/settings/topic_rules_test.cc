@@ -34,14 +34,14 @@ TEST(TopicRules, TheFirstMatchOfTheConfigurationWins) {
   EXPECT_EQ(rules.For("b").source, SettingsSource::kDefault);
 }
 
-TEST(TopicRules, ADeclarationGoesBeneathNarrowerFiltersInAnyOrder) {
+TEST(TopicRules, AFilterGoesBeneathNarrowerOnesInAnyOrder) {
   const auto retain = [](const TopicRules& rules, const char* filter, uint64_t messages,
-                         bool is_declaration = true) {
+                         bool overrides_narrower = false) {
     return *Changed(rules, {.name = filter,
                             .is_filter = true,
                             .replay = ReplayKind::kDisk,
                             .retain_messages = messages,
-                            .protect_messages = is_declaration, .is_declaration = is_declaration});
+                            .overrides_narrower = overrides_narrower});
   };
   const auto limit = [](const TopicRules& rules, std::string_view topic) {
     return rules.For(topic).settings.retain_messages;
@@ -53,9 +53,33 @@ TEST(TopicRules, ADeclarationGoesBeneathNarrowerFiltersInAnyOrder) {
     EXPECT_EQ(limit(rules, "a.b.x"), 2u);
     EXPECT_EQ(limit(rules, "a.b.c.x"), 3u);
   }
-  const TopicRules by_operator = retain(wide_first, "a.>", 7, /*is_declaration=*/false);
-  EXPECT_EQ(limit(by_operator, "a.b.x"), 7u);
-  EXPECT_EQ(limit(retain(by_operator, "a.>", 8), "a.b.x"), 8u) << "what was replaced stays so";
+  EXPECT_EQ(limit(retain(wide_first, "a.>", 7), "a.b.x"), 2u);
+  const TopicRules of_old_release = retain(wide_first, "a.>", 7, /*overrides_narrower=*/true);
+  EXPECT_EQ(limit(of_old_release, "a.b.x"), 7u);
+  EXPECT_EQ(limit(retain(of_old_release, "a.>", 8), "a.b.x"), 8u) << "what was replaced stays so";
+}
+
+TEST(TopicChange, NamesTheTablesAndOverlappingRulesThatItShortens) {
+  TopicRules rules = Rules({{"a.audit.>", {.replay = ReplayKind::kDisk, .retain_messages = 1000}},
+                            {"a.>", {.replay = ReplayKind::kDisk, .retain_messages = 100}}});
+  const auto overridden = [&](const char* filter, uint64_t messages, bool yes = false) {
+    const TopicChange change = {
+        .name = filter, .is_filter = true, .retain_messages = messages, .delete_messages = yes};
+    return OverriddenRules(rules, *Changed(rules, change), change);
+  };
+  EXPECT_EQ(overridden("a.>", 10), "messages or replicas that the table a.audit.> would keep");
+  EXPECT_EQ(overridden("a.>", 10, /*yes=*/true), "");
+  EXPECT_EQ(overridden("a.>", 2000), "");
+  EXPECT_EQ(overridden("a.audit.>", 10), "") << "it names the table's own filter";
+  EXPECT_EQ(overridden("a.chat.>", 10), "");
+  rules = *Changed(rules, {.name = "a.audit.>", .is_filter = true, .retain_messages = 1000});
+  EXPECT_EQ(overridden("a.>", 10), "") << "a narrower rule stays above it";
+  EXPECT_NE(overridden("a.*.eu", 10).find("the rule a.audit.>"), std::string::npos);
+  rules = *Changed(rules, {.name = "a.b.>", .is_filter = true, .retain_bytes = 1 << 30});
+  rules = *Changed(rules, {.name = "a.c", .retain_bytes = 1 << 30});
+  rules = *Changed(rules, {.name = "a.d.>", .is_filter = true, .keys = 5});
+  EXPECT_EQ(overridden("a.>", 10),
+            "messages or replicas that the rule a.b.>, the rule a.c would keep");
 }
 
 TEST(TopicRules, RunTimeWinsOverTheConfigurationAndTopicsOverFilters) {
