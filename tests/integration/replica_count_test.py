@@ -76,7 +76,7 @@ class Forming(ShardsCase):
 
 class Alone(ShardsCase):
     def test_a_new_node_that_reaches_no_seed_acknowledges_nothing(self):
-        self.config.write_text("")
+        self.config.write_text('[log]\nlevel = "info"\n')
         self.begin("a")
         self.await_serving("a")
         for ack in (broker_pb2.ACK_LEVEL_ACCEPTED, broker_pb2.ACK_LEVEL_STORED):
@@ -130,7 +130,7 @@ class DefaultFactor(ShardsCase):
     def test_a_disk_without_room_stops_it_and_status_says_so(self):
         self.begin_with_one_storage_node()
         self.kill("c")
-        self.sets.append("store.free_min=1000000GiB")
+        self.sets.append("store.free_min=1TiB")
         self.begin("c")
         self.await_serving("c")
         self.insist("a", "cluster", "add", "b")

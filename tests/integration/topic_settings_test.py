@@ -57,7 +57,7 @@ class TopicSettings(CommandCase):
 
     def test_a_wildcard_leaves_the_other_fields_of_its_topics(self):
         self.ok("pub", "shop.cache", "warm")
-        self.set("shop.>", "--retain-age", "7d")
+        self.set("shop.>", "--retain-age", "7d", "--yes")
         self.assertIn("warm", self.ok("fetch", "shop.cache"))
         for _ in range(2):
             self.assert_has("shop.flags", replay="disk", keys=100, retain_age_ms=7 * DAY_MS)
@@ -70,20 +70,20 @@ class TopicSettings(CommandCase):
         self.assert_flag()
 
     def test_a_wildcard_leaves_live_topics_live(self):
-        self.set(">", "--retain-age", "1d")
+        self.set(">", "--retain-age", "1d", "--yes")
         self.assert_has("town.square", replay="none")
         self.assert_has("shop.orders", replay="disk", retain_age_ms=DAY_MS, head=3)
 
     def test_each_field_comes_from_the_topic_then_the_latest_wildcard_then_the_file(self):
         self.set("shop.flags", "--retain-messages", "10")
-        self.set("shop.*", "--retain-age", "1d", "--retain-bytes", "1MiB", "--retain-messages", "20")
+        self.set("shop.*", "--retain-age", "1d", "--retain-bytes", "1MiB", "--retain-messages", "20", "--yes")
         self.set("*.flags", "--retain-age", "2d")
         for _ in range(2):
             self.assert_has("shop.flags", keys=100, retain_messages=10, retain_bytes=1 << 20, retain_age_ms=2 * DAY_MS)
             self.assert_has("shop.orders", retain_messages=20, retain_age_ms=DAY_MS)
             self.restart()
         # This does not make the older age of shop.* the latest.
-        self.set("shop.*", "--retain-bytes", "2MiB")
+        self.set("shop.*", "--retain-bytes", "2MiB", "--yes")
         self.assert_has("shop.flags", retain_bytes=2 << 20, retain_age_ms=2 * DAY_MS)
 
     def test_the_file_still_decides_the_fields_that_were_not_named(self):
@@ -128,7 +128,7 @@ class TopicSettings(CommandCase):
         self.assert_has("shop.orders", retain_messages=1)
 
     def test_a_wider_filter_goes_beneath_a_narrower_one_on_a_terminal_too(self):
-        self.set("shop.*", "--retain-messages", "1000")
+        self.set("shop.*", "--retain-messages", "1000", "--yes")
         self.ok("pub", "shop.old.orders", "x", "--count", "2", "--ack", "stored")
         self.assertEqual(self.answer(b"y", "shop.>", "--retain-messages", "1")[1], 0)
         for _ in range(2):
@@ -137,7 +137,7 @@ class TopicSettings(CommandCase):
             self.restart()
 
     def test_shortening_a_narrower_table_or_an_overlapping_filter_needs_yes(self):
-        self.set("*.orders", "--retain-bytes", "1GiB")
+        self.set("*.orders", "--retain-bytes", "1GiB", "--yes")
         for words, kept in ((("shop.>", "--retain-messages", "1"), "the table shop.cache"),
                             (("shop.*", "--retain-bytes", "1KiB"), "the rule *.orders")):
             self.assertIn(kept, self.fails(2, "topic", "set", *words))
@@ -155,13 +155,12 @@ class TopicSettings(CommandCase):
         self.ok("group", "set", "billing", "--filter", "shop.orders", "--max-attempts", "7")
         before = self.own_settings()
         for words in ((">", "--retain-age", "1h", "--retain-messages", "1"), ("*.*.billing", "--retain-bytes", "1KiB"),
-                      (">", "--keys", "none"), (">", "--replay", "memory", "--yes"),
-                      (">", "--replay", "none", "--yes")):
-            self.set(*words)
+                      (">", "--keys", "none"), (">", "--replay", "memory"), (">", "--replay", "none")):
+            self.set(*words, "--yes")
             self.assertEqual(self.own_settings(), before, words)
         self.restart()
         self.assertEqual(self.json_of("group", "show", "billing")["tries"], 7)
-        self.set("belfry.>", "--retain-age", "1d")
+        self.set("belfry.dead.>", "--retain-age", "1d")
         self.assert_has("belfry.dead.billing", retain_age_ms=DAY_MS)
 
     def test_also_a_wildcard_that_was_set_before_the_first_group(self):
@@ -172,9 +171,12 @@ class TopicSettings(CommandCase):
 
     def test_the_state_of_groups_goes_only_with_yes(self):
         self.ok("group", "set", "billing", "--filter", "shop.orders")
-        for words in (("belfry.group.>", "--reset"), ("belfry.>", "--replay", "memory"),
-                      ("belfry.>", "--keys", "none")):
-            self.assertIn("belfry.group.billing", self.fails(2, "topic", "set", *words))
+        for words in (("--reset",), ("--replay", "memory")):
+            self.assertIn("belfry.group.billing", self.fails(2, "topic", "set", "belfry.group.>", *words))
+        before = self.own_settings()[0]
+        for words in (("--keys", "none"), ("--replay", "memory")):
+            self.set("belfry.>", *words)
+            self.assertEqual(self.own_settings()[0], before, "a wider filter goes beneath the broker's")
         self.restart()
         self.assertEqual(self.json_of("group", "show", "billing")["filter"], "shop.orders")
 

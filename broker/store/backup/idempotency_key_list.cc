@@ -44,7 +44,8 @@ Status ListIdempotencyKeys(const std::string& directory, FilterView filter, cons
   if (!rocks.ok()) return rocks.status();
   // The handles need a log to refer to.
   core::NoCommitListener listener;
-  MemoryLog unused(listener, clock, {});
+  const auto discard = [](const auto& /*work*/) {};
+  MemoryLog unused(listener, clock, {.dispatcher = discard, .readers = discard});
   DiskTopics topics;
   const auto opened = ReadStore(*rocks->store, directory, unused, topics);
   if (!opened.ok()) return opened.status();

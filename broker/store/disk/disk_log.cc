@@ -395,7 +395,7 @@ bool RocksLog::Delete(std::string_view name, Done done) {
 void RocksLog::Erase(std::string_view name, Done done) {
   const Ref<DiskTopic> topic = forgotten_->Delete(name);
   if (topic) topic->handle->Die();
-  const bool had_entries = topic && topic->handle->values() != 0 && !topic->handle->moved_away();
+  const bool is_news = topic && topic->handle->head() != 0 && !topic->handle->moved_away();
   // All of it at once, so that a crash leaves either everything or nothing.
   writer_->Erase(
       [this, topic, name = std::string(name)](rocksdb::WriteBatch& batch) {
@@ -404,13 +404,13 @@ void RocksLog::Erase(std::string_view name, Done done) {
         forgotten_->Erase(batch, name);
       },
       /*sync=*/true,
-      [this, topic, had_entries, name = std::string(name), done = std::move(done)] {
+      [this, topic, is_news, name = std::string(name), done = std::move(done)] {
         // Whether it is gone only the next leader knows. Who asked hears that this one leads no
         // more.
         if (writer_->stepped_down()) return;
         forgotten_->OnWritten(name);
         if (topic) keeper_->Reclaim(topic);
-        if (had_entries) listener_.OnDeleted(name);
+        if (is_news) listener_.OnDeleted(name);
         if (done) done();
       });
 }

@@ -495,7 +495,7 @@ bool MemoryLog::Configure(std::string_view name, const core::TopicSettings& sett
 bool MemoryLog::Delete(std::string_view name, Done done) {
   const Ref<Topic> topic = topics_.Remove(name);
   if (!topic) return false;
-  const bool had_entries = topic->handle->values() != 0 && !topic->handle->dead();
+  const bool is_news = topic->handle->head() != 0 && !topic->handle->dead();
   {
     MutexLock lock(mutex_);
     topic->handle->Die();
@@ -507,8 +507,7 @@ bool MemoryLog::Delete(std::string_view name, Done done) {
     CountBytes(*topic);
     topic->handle->SetBytes(0);
   }
-  if (had_entries)
-    options_.dispatcher([this, topic] { listener_.OnDeleted(topic->handle->name()); });
+  if (is_news) options_.dispatcher([this, topic] { listener_.OnDeleted(topic->handle->name()); });
   if (done) options_.dispatcher(std::move(done));
   return true;
 }

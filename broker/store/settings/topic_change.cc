@@ -198,11 +198,13 @@ std::string OverriddenRules(const TopicRules& rules, const TopicRules& next,
            set.Sets(field::kRetainAge | field::kRetainBytes | field::kRetainMessages);
   };
   std::set<std::string> overridden;
+  bool loses_messages = false;
   next.topics().ForEachChange(
       rules.topics(), [&](const std::string& topic, const TopicSettings* after) {
         if (after != nullptr && Tightens(rules.For(topic).settings, *after, /*may_shrink=*/0) &&
             std::ranges::any_of(rules.run_time().PartsOf(topic, false), says_what_to_keep)) {
           overridden.insert("the rule " + topic);
+          loses_messages = true;
         }
       });
   for (const std::string& text : regions) {
@@ -212,6 +214,7 @@ std::string OverriddenRules(const TopicRules& rules, const TopicRules& next,
     const bool keeps_less = Tightens(before, after, /*may_shrink=*/0);
     const bool has_fewer = before.replay == ReplayKind::kDisk && after.replicas < before.replicas;
     if (!keeps_less && !has_fewer) continue;
+    loses_messages = loses_messages || keeps_less;
     const auto is_own_rule = [&](const std::string& match) {
       return RuleFilter::Of(match).Covers(region) && !RuleFilter::Of(match).Covers(filter);
     };
@@ -229,7 +232,7 @@ std::string OverriddenRules(const TopicRules& rules, const TopicRules& next,
   }
   if (overridden.empty()) return "";
   constexpr size_t kNamedMax = 3;
-  return fmt::format("messages or replicas that {}{} would keep",
+  return fmt::format("{} that {}{} would keep", loses_messages ? "messages" : "replicas",
                      fmt::join(overridden | std::views::take(kNamedMax), ", "),
                      overridden.size() > kNamedMax ? " and others" : "");
 }

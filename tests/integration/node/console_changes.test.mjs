@@ -319,7 +319,7 @@ test("the question before a deletion names the jobs and dead letters that wait",
   const worker = await app.work("mail", "log.mail", () => Promise.reject(new Error("down")), { maxAttempts: 1 });
   await store("log.mail", "fails");
   await eventually("it is a dead letter", () => node.rows("group", "show", "mail")[0].dead_waiting === 1);
-  await worker.close();
+  await worker.stop();
   await times(3, () => store("log.mail", "waits"));
   await eventually("the jobs wait", () => node.rows("group", "show", "mail")[0].lag === 3);
   for (const [topic, text] of [["log.mail", "3 jobs that the consumer group mail has not finished"], ["belfry.dead.mail", "1 dead letter of the consumer group mail"]]) {

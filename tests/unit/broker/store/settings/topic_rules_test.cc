@@ -67,7 +67,7 @@ TEST(TopicChange, NamesTheTablesAndOverlappingRulesThatItShortens) {
         .name = filter, .is_filter = true, .retain_messages = messages, .delete_messages = yes};
     return OverriddenRules(rules, *Changed(rules, change), change);
   };
-  EXPECT_EQ(overridden("a.>", 10), "messages or replicas that the table a.audit.> would keep");
+  EXPECT_EQ(overridden("a.>", 10), "messages that the table a.audit.> would keep");
   EXPECT_EQ(overridden("a.>", 10, /*yes=*/true), "");
   EXPECT_EQ(overridden("a.>", 2000), "");
   EXPECT_EQ(overridden("a.audit.>", 10), "") << "it names the table's own filter";
@@ -79,7 +79,7 @@ TEST(TopicChange, NamesTheTablesAndOverlappingRulesThatItShortens) {
   rules = *Changed(rules, {.name = "a.c", .retain_bytes = 1 << 30});
   rules = *Changed(rules, {.name = "a.d.>", .is_filter = true, .keys = 5});
   EXPECT_EQ(overridden("a.>", 10),
-            "messages or replicas that the rule a.b.>, the rule a.c would keep");
+            "messages that the rule a.b.>, the rule a.c would keep");
 }
 
 TEST(TopicRules, RunTimeWinsOverTheConfigurationAndTopicsOverFilters) {
