@@ -487,6 +487,10 @@ StatusOr<std::function<void()>> ClusterHost::PrepareReload(const config::Config&
       });
     };
   }
+  if (topics_ != nullptr) {
+    Status kept = topics_->settings().CheckFile(FileRulesOf(config.topics));
+    if (!kept.ok()) return kept;
+  }
   const auto take_settings = [this, rules = FileRulesOf(config.topics),
                               copy_rate = config.cluster.copy_rate] {
     if (topics_ == nullptr) return;

@@ -182,7 +182,6 @@ void ReplicaHost::FillService(peer::v1::Service& service) const {
   service.set_arriving(!arriving_.HasAllHomeLogs());
   if (formation_.opened_driver() == nullptr) return;
   service.set_replica_id(driver().self());
-  service.set_memory_store(options_.topics.memory().committed().store);
   service.set_replicas_outdated(driver().outdated());
   service.set_replicas_full(driver().full());
   service.set_replica_mark(driver().mark());

@@ -134,6 +134,10 @@ void SharedTopics::Tick() {
     // shards that never answer.
     for (const std::string& home : settings_->homes()) core::TellLogsBack(node_, home);
   }
+  node_.numbers_series = std::ranges::any_of(mesh_->membership().members(), [](const auto& each) {
+    const peer::v1::Service& service = each.second.service;
+    return each.second.connected() && service.version() != 0 && service.memory_store() == 0;
+  });
   if (stores_replicas()) replicas_->Tick();
   recovery_.Tick();
 }
@@ -144,6 +148,7 @@ void SharedTopics::EndTurn() {
 }
 
 void SharedTopics::FillService(peer::v1::Service& service) {
+  service.set_memory_store(options_.topics.memory().committed().store);
   if (stores_replicas()) replicas_->FillService(service);
   changes_->FillService(service);
   mesh_->membership().SetLogs(logs_digest(), settings_->rules_version() + 1);

@@ -284,7 +284,9 @@ TEST_P(IdempotencyContract, ASeriesSharesNoKeyWithAUser) {
 TEST_P(IdempotencyContract, TheNumberedKeysOfAnOldReleaseCount) {
   Publish({{.idempotency_key = "k:1", .payload = "a", .is_of_old_release = true},
            {.idempotency_key = "k:2", .payload = "b", .is_of_old_release = true}});
-  EXPECT_EQ(Publish({InSeries("k:1", "a"), InSeries("k:2", "c")}), "0 duplicate, 2 first");
+  EXPECT_EQ(Publish({InSeries("k:1", "a"), InSeries("k:3", "c")}), "0 duplicate, 2 first");
+  EXPECT_EQ(Publish({InSeries("k:1", "b")}), "IDEMPOTENCY_KEY_REUSED");
+  EXPECT_EQ(Publish({InSeries("k:1", "c")}), "2 duplicate");
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Topics with replay in a cluster: kept by one node, published, read and resumed through any."""
 import json
+import re
 import shutil
 import signal
 import unittest
@@ -139,7 +140,8 @@ class ClusterLogs(ClusterCase):
             eventually("it holds", lambda node=node: self.setting(node, "log.0", "keys") == 10)
         self.of(nodes["a"], "put", "log.0", "k", "v")
         reload(without_keys)
-        eventually("it is refused", lambda: "1 key-value entry" in nodes["a"].readiness()[1])
+        leader = nodes[self.owner_of(nodes["a"], "log.0")]
+        eventually("it is refused", lambda: re.search("reload failed.*1 key-value entry", leader.text()))
         self.assertEqual(self.ok("get", "log.0", "k", "--server", nodes["b"].server).strip(), "v")
 
     def test_a_changed_file_holds_when_all_nodes_have_it(self):
@@ -184,10 +186,12 @@ class ClusterLogs(ClusterCase):
         config = self.stage.folder / "a.toml"
         config.write_text(config.read_text().replace("disk", "memory"))
         nodes["a"].process.send_signal(signal.SIGHUP)
-        eventually("it says why", lambda: "this deletes 1 message of topic log.0" in nodes["a"].readiness()[1])
+        why = "this deletes 1 message of topic log.0"
+        eventually("it says why", lambda: re.search(f"reload failed.*{why}.*belfry topic delete", nodes["a"].text()))
         self.stage.end(nodes["a"].process)
         nodes["a"] = self.start_owner("a", nodes="a", replay="memory")
         eventually("it takes clients all the same", lambda: nodes["a"].readiness()[0])
+        eventually("it says why", lambda: why in nodes["a"].readiness()[1])
         self.assertEqual([each["payload"] for each in self.of(nodes["a"], "fetch", "log.0") if "payload" in each],
                          ["first"])
 

@@ -137,6 +137,11 @@ class DefaultFactor(ShardsCase):
         self.assertIn(b"the disk of node c has room for", self.ask("a", "cluster", "add", "c").stderr)
         self.assertEqual(self.replicas("a", "log.1"), 1)
         self.assertIn("belfry cluster replicas 3", self.warnings("a"))
+        self.kill("c")
+        self.sets.pop()
+        self.begin("c")
+        self.insist("a", "cluster", "add", "c")
+        self.assertEqual(self.replicas("a", "log.1"), 3)
 
 
 class Copies(ShardsCase):

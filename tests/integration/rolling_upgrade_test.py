@@ -10,6 +10,8 @@ import re
 import subprocess
 import threading
 import unittest
+import urllib.error
+import urllib.request
 
 from cluster_test import ClusterCase, Node
 from forgetting_case import Client, Reader
@@ -124,6 +126,32 @@ class RollingUpgrade(ClusterCase):
         nodes["c"] = self.start_node("c", "belfryd")
         self.of(nodes["c"], "wait", "--replicas", "--timeout", "60s")
         self.assertEqual(duplicates("c"), {True})
+
+    def test_an_array_is_stored_once_through_both_versions(self):
+        for ports in self.ports.values():
+            ports["web"] = self.stage.hold_port()
+        nodes = {name: self.start_node(name, OLD if name == "c" else "belfryd") for name in NAMES}
+        self.await_cluster(nodes)
+        self.of(nodes["a"], "wait", "--replicas", "--timeout", "60s")
+
+        def duplicates(node, key):
+            body = json.dumps([{"topic": f"log.{number}", "payload": "x", "ack": "stored"} for number in range(20)])
+            request = urllib.request.Request(f"http://127.0.0.1:{self.ports[node]['web']}/publish", body.encode(),
+                                             {"Idempotency-Key": key})
+            try:
+                with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
+                    return {each["duplicate"] for each in json.load(answer)}
+            except urllib.error.HTTPError:  # a leader is changing
+                return None
+        for first, second in ("ac", "ca"):
+            eventually("it is stored", lambda first=first: duplicates(first, first))
+            self.assertEqual(eventually("it is repeated", lambda first=first, node=second: duplicates(node, first)),
+                             {True})
+        self.end_node(nodes["c"], "stopped")
+        nodes["c"] = self.start_node("c", "belfryd")
+        self.of(nodes["c"], "wait", "--replicas", "--timeout", "60s")
+        for key in "ac":
+            self.assertEqual(eventually("it is repeated", lambda key=key: duplicates("c", key)), {True})
 
     def test_the_command_of_each_version_operates_a_mixed_cluster(self):
         nodes = {name: self.start_node(name, "belfryd" if name == "a" else OLD) for name in NAMES}

@@ -75,6 +75,8 @@ struct Node {
   std::atomic<Duration> informed_until{Duration::max()};
   // This node belongs to a cluster that stores topics.
   std::atomic<bool> knows_storage_nodes{false};
+  // A peer runs release 0.6, and knows the messages of a series only as KEY:N.
+  std::atomic<bool> numbers_series{false};
   // This node reaches no storage node, or has yet to take over the settings of one.
   std::atomic<bool> lacks_settings{false};
   // This node tells its peers that it has published nothing, so that its death costs their

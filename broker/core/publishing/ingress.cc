@@ -315,8 +315,11 @@ PublishOutcome Ingress::Gather(const wire::PublishView& publish, const Publisher
   Append& append = AppendFor(topic.topic);
   if (publish.has_idempotency_key() && HonoursIdempotencyKeys(&topic)) {
     const std::string_view user = Mutated(Mutant::kIdempotencyKeyWithoutUser) ? "" : principal;
-    append.idempotency_keys.emplace_back(IdempotencyKey::Of(user, publish)).record =
-        static_cast<uint32_t>(append.records.size());
+    IdempotencyKey& key = append.idempotency_keys.emplace_back(IdempotencyKey::Of(user, publish));
+    key.record = static_cast<uint32_t>(append.records.size());
+    if (key.alias && !key.is_chosen && context_.node.numbers_series.load(std::memory_order_relaxed)) {
+      std::swap(key.name, *key.alias);
+    }
   }
   append.records.push_back(Record::Encode(publish, stamp));
   std::vector<SequenceRun>& runs = append.sequences;

@@ -127,7 +127,7 @@ class CommitListener {
   // Calls `done`, on any thread, when the commits that were handed on so far have reached their
   // subscribers' nodes, or are known there to be lost.
   virtual void AwaitDelivery(const std::function<void()>& done) { done(); }
-  // A log with key-value entries was deleted, after its last commit was handed on.
+  // A log that has had messages was deleted, after its last commit was handed on.
   virtual void OnDeleted(const std::string& /*topic*/) {}
 };
 

@@ -198,17 +198,20 @@ void ChangeNodes(const ServiceContext& context, const v1::ChangeNodesRequest& re
   }
   Log(context, "change of replica nodes requested", request, *responder.call());
   using Nodes = StatusOr<std::vector<std::string>>;
-  const bool has_few = request.has_add() && context.unreplicated_nodes() < 3;
+  const size_t before = context.unreplicated_nodes();
+  const bool adds = request.has_add();
   context.change_nodes(
       request, AtHome<v1::ChangeNodesResponse, Nodes>(
                    context.broker(responder.call()->reactor()), responder,
-                   [&context, has_few](const Nodes& nodes,
+                   [&context, before, adds](const Nodes& nodes,
                                        const rpc::Responder<v1::ChangeNodesResponse>& out) {
                      if (!nodes.ok()) return out.Fail(nodes.status());
                      v1::ChangeNodesResponse response;
                      response.mutable_nodes()->Assign(nodes->begin(), nodes->end());
                      response.set_pinned_replicas(context.pinned_replicas());
-                     response.set_may_replicate(has_few && context.unreplicated_nodes() >= 3);
+                     // With three nodes before and after, an interrupted command is being repeated.
+                     const size_t now = context.unreplicated_nodes();
+                     response.set_may_replicate(adds && (now == 3 || (now > 3 && before < 3)));
                      out.Answer(response);
                    }));
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <future>
 #include <utility>
 
 #include "broker/config/kept_node_id.h"
@@ -25,6 +26,23 @@ bool SettingsExchange::StoresBy(const SharedSettings& settings) const {
   std::vector<std::string> nodes = settings.nodes();
   if (nodes.empty()) nodes = options_.nodes.empty() ? settings.homes() : options_.nodes;
   return std::ranges::count(nodes, options_.node_id) != 0;
+}
+
+Status SettingsExchange::CheckFile(std::vector<store::FilterSettings> file) const {
+  {
+    const MutexLock lock(mutex_);
+    if (file == file_) return {};
+    file = WithReplicas(std::move(file), DefaultReplicas());
+  }
+  std::promise<Status> checked;
+  options_.topics.Post([&] {
+    store::TopicRules next = *options_.topics.rules();
+    next.SetConfiguration(std::move(file));
+    const Status status = CheckLogs(next, Consent::OfTables());
+    checked.set_value(status.code() == StatusCode::kAborted ? Aborted(MessageOf(status))
+                                                            : Status());
+  });
+  return checked.get_future().get();
 }
 
 Status SettingsExchange::CheckLogs(const store::TopicRules& next, const Consent& consent) const {
@@ -52,7 +70,9 @@ Status SettingsExchange::CheckLogs(const store::TopicRules& next, const Consent&
   const store::TopicStore* const disk = options_.topics.disk();
   if (joins && disk != nullptr) check(*disk, store::TopicScope::All());
   if (example.empty() && losses.any()) {
-    return Aborted(fmt::format("this deletes {}; set delete_messages to allow it", losses.Text()));
+    return Aborted(fmt::format(
+        "this deletes {}; {}", losses.Text(),
+        consent.is_of_tables ? store::kTablesAdvice : "set delete_messages to allow it"));
   }
   if (example.empty()) return {};
   return FailedPrecondition(

@@ -318,12 +318,12 @@ bool SettingsExchange::awaits_copies() const {
 
 std::vector<store::FilterSettings> SettingsExchange::File() const {
   MutexLock lock(mutex_);
-  return FileWithReplicas(DefaultReplicas());
+  return WithReplicas(file_, DefaultReplicas());
 }
 
 std::vector<store::FilterSettings> SettingsExchange::FileWith(uint64_t usual) const {
   MutexLock lock(mutex_);
-  return FileWithReplicas(usual);
+  return WithReplicas(file_, usual);
 }
 
 uint64_t SettingsExchange::DefaultReplicas() const {
@@ -332,8 +332,8 @@ uint64_t SettingsExchange::DefaultReplicas() const {
   return settings_.copies() <= keepers ? settings_.copies() : 1;
 }
 
-std::vector<store::FilterSettings> SettingsExchange::FileWithReplicas(uint64_t usual) const {
-  std::vector<store::FilterSettings> file = file_;
+std::vector<store::FilterSettings> SettingsExchange::WithReplicas(
+    std::vector<store::FilterSettings> file, uint64_t usual) {
   bool any_copies = false;
   for (store::FilterSettings& rule : file) {
     if (rule.settings.replay != ReplayKind::kDisk) continue;
@@ -534,7 +534,7 @@ void SettingsExchange::UpdateDigests() {
       storage.empty() ? Status() : CheckStorageNodes(*options_.topics.rules(), storage);
   MutexLock lock(mutex_);
   storage_node_shortage_ = MessageOf(enough);
-  file_digest_ = DigestOf(FileWithReplicas(DefaultReplicas()));
+  file_digest_ = DigestOf(WithReplicas(file_, DefaultReplicas()));
   rules_digest_ = DigestOf(*settings_.rules());
   const uint64_t digest = settings_.digest();
   versions_ = {digest, settings_.version(), settings_.replay_version()};
@@ -546,7 +546,7 @@ void SettingsExchange::UpdateDigests() {
 void SettingsExchange::UpdateReplicaCounts() {
   MutexLock lock(mutex_);
   met_ = (options_.nodes.empty() || local_.met()) && !may_be_stale_;
-  std::vector<store::FilterSettings> file = FileWithReplicas(DefaultReplicas());
+  std::vector<store::FilterSettings> file = WithReplicas(file_, DefaultReplicas());
   when_formed_.reset();
   if (settings_.awaits_copies() && DigestOf(file) != DigestOf(*settings_.rules())) {
     store::TopicRules rules = *options_.topics.rules();

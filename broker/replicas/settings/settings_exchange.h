@@ -130,6 +130,9 @@ class SettingsExchange {
 
   // Replaces the [[topics]] of the configuration file after a reload.
   void SetFile(std::vector<store::FilterSettings> file);
+  // Fails if these [[topics]] differ from the file's, and would remove a log or entries that this
+  // node serves. Blocks; call it on the thread that reloads.
+  Status CheckFile(std::vector<store::FilterSettings> file) const;
   // Return the file's [[topics]] with each unset replication factor filled in: File uses the
   // cluster's default, and FileWith uses `usual`.
   std::vector<store::FilterSettings> File() const;
@@ -223,7 +226,8 @@ class SettingsExchange {
             std::function<void(Status)> done);
   // The default replication factor, or 1 if there are too few storage nodes for it.
   uint64_t DefaultReplicas() const BELFRY_REQUIRES(mutex_);
-  std::vector<store::FilterSettings> FileWithReplicas(uint64_t usual) const BELFRY_REQUIRES(mutex_);
+  static std::vector<store::FilterSettings> WithReplicas(std::vector<store::FilterSettings> file,
+                                                         uint64_t usual);
   void AskFor(const std::string& node_id);
   // Merges a peer's answer. `digest` is what the peer had announced when it was asked.
   void Take(const std::string& node_id, uint64_t digest, const peer::v1::SharedSettings& others);

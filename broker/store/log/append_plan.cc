@@ -156,12 +156,16 @@ class Planner {
       return {.error = ErrorCode::kSequenceTooOld};
     }
     const uint64_t content = named.restored ? named.restored->content : ContentOf(*record);
+    const bool has_alias = alias != nullptr && alias->is_used() && !alias->first.is_chosen;
     if (key->is_used() && key->first.content == content) return Duplicate(key->first);
-    // A restored message comes back even if its key has been used for another one since.
-    if (key->is_used() && !named.restored) return {.error = ErrorCode::kIdempotencyKeyReused};
-    if (alias != nullptr && alias->is_used() && !alias->first.is_chosen &&
-        alias->first.content == content) {
+    // A chosen key that is in use keeps its meaning.
+    if (has_alias && alias->first.content == content && !(named.is_chosen && key->is_used())) {
       return Duplicate(alias->first);
+    }
+    // A restored message comes back even if its key has been used for another one since. With the
+    // alias in use, release 0.6 may have stored this message under another number.
+    if ((key->is_used() || has_alias) && !named.restored) {
+      return {.error = ErrorCode::kIdempotencyKeyReused};
     }
     AppendPart told = Store(record);
     if (told.error != ErrorCode::kNone) return told;

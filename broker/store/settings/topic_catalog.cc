@@ -376,8 +376,7 @@ Status TopicCatalog::CheckLogs(const TopicRules& before, const TopicRules& next,
   if (!losses.any() && how.overridden.empty()) return {};
   const std::string_view advice =
       !how.consent.is_of_tables    ? "set delete_messages to allow it"
-      : needs_disk && !ends_served ? "restart the broker to serve them, or delete them first with "
-                                     "belfry topic delete"
+      : needs_disk && !ends_served ? "restart the broker instead, which keeps and serves them"
                                    : kTablesAdvice;
   return Aborted(fmt::format("this deletes {}{}{}; {}", losses.any() ? losses.Text() : "",
                              losses.any() && !how.overridden.empty() ? ", and " : "",

@@ -191,11 +191,11 @@ std::string OverriddenRules(const TopicRules& rules, const TopicRules& next,
   const bool names_replicas = change.replicas && change.replicas_source == ReplicasSource::kUser;
   std::set<std::string> regions = RegionsOf(rules, change.name);
   regions.merge(RegionsOf(next, change.name));
-  // A narrower rule inherits the limits that it does not set. One that sets any says what to keep.
+  // A narrower rule inherits the limits that it does not set, even if it says what to keep.
   // Declarations work in any order, because protect_messages looks at the logs themselves.
   const auto says_what_to_keep = [&change](const PartialSettings& set) {
-    return !change.protect_messages &&
-           set.Sets(field::kRetainAge | field::kRetainBytes | field::kRetainMessages);
+    using namespace field;
+    return !change.protect_messages && set.Sets(kReplay | kRetainAge | kRetainBytes | kRetainMessages);
   };
   std::set<std::string> overridden;
   bool loses_messages = false;
@@ -290,6 +290,13 @@ TopicRules::Answer AnswerOf(const TopicRules& rules, const TopicChange& change) 
     // Of a filter with live topics and others, those that the change was meant for.
     for (const TopicSettings& some : rules.Within(change.name)) {
       if (!HasLog(*own) && !change.replay) own = some;
+    }
+    // Those may be the topics of a narrower rule.
+    if (HasLog(*own)) {
+      own->retain_age = change.retain_age.value_or(own->retain_age);
+      own->retain_bytes = change.retain_bytes.value_or(own->retain_bytes);
+      own->retain_messages = change.retain_messages.value_or(own->retain_messages);
+      own->keys = change.keys.value_or(own->keys);
     }
     return {*own, SettingsSource::kRunTimeFilter};
   }

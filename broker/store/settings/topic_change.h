@@ -49,7 +49,7 @@ SettingFields MayShrink(const TopicChange& change);
 using OnSet = std::function<void(const std::string& name, bool is_filter, const TopicRules& rules)>;
 StatusOr<TopicRules> Changed(const TopicRules& rules, const TopicChange& change,
                              const OnSet& on_set = {});
-// Describes the narrower tables and the overlapping filters whose topics keep less, or have fewer
+// Describes the narrower or overlapping tables and rules whose topics keep less, or have fewer
 // replicas, after a change without delete_messages. The text follows "this deletes". Empty: there
 // are none.
 std::string OverriddenRules(const TopicRules& rules, const TopicRules& next,

@@ -29,7 +29,8 @@ class DueRows : public testing::Test {
 
 TEST_F(DueRows, ACorruptRowGetsItsKeyFromTheEntryOrIsGivenUp) {
   RocksStore& store = *store_;
-  const auto message = core::Record::Encode({.topic = "t", .payload = "v", .key = "a"}, {});
+  const auto message =
+      core::Record::Encode({.topic = "t", .payload = "v", .key = "a", .headers = {}}, {});
   const std::vector<ValueTable::Entry> entries = {
       {.value = {.offset = 0, .expires_us = 100}, .key = "a", .rest = message->bytes()}};
   rocksdb::WriteBatch batch = RocksStore::NewBatch(0);

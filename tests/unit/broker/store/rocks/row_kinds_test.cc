@@ -27,7 +27,7 @@ using namespace std::chrono_literals;
 using Kinds = std::set<const RowKind*>;
 
 const core::TopicSettings kWithEntries = {
-    .replay = core::ReplayKind::kDisk, .retain_messages = 1, .keys = 10};
+    .replay = core::ReplayKind::kDisk, .keys = 10, .retain_messages = 1};
 
 bool Describes(const RowKind& kind, std::string_view key) {
   if (!key.starts_with(kind.prefix)) return false;

@@ -76,7 +76,7 @@ TEST(TopicChange, NamesTheTablesAndOverlappingRulesThatItShortens) {
   EXPECT_EQ(overridden("a.>", 10), "") << "a narrower rule stays above it";
   EXPECT_NE(overridden("a.*.eu", 10).find("the rule a.audit.>"), std::string::npos);
   rules = *Changed(rules, {.name = "a.b.>", .is_filter = true, .retain_bytes = 1 << 30});
-  rules = *Changed(rules, {.name = "a.c", .retain_bytes = 1 << 30});
+  rules = *Changed(rules, {.name = "a.c", .replay = ReplayKind::kDisk});
   rules = *Changed(rules, {.name = "a.d.>", .is_filter = true, .keys = 5});
   EXPECT_EQ(overridden("a.>", 10),
             "messages that the rule a.b.>, the rule a.c would keep");
