@@ -8,6 +8,7 @@
 #include <charconv>
 #include <chrono>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "cli/connection/admin.h"
@@ -25,8 +26,9 @@
 namespace belfry::cli {
 namespace {
 
-// How many messages of a key-value topic are published between two looks at the broker's log.
-constexpr size_t kCatchUpEvery = 10'000;
+// A burst has at most this many messages, and about this many bytes.
+constexpr size_t kBurst = 10'000;
+constexpr size_t kBurstBytes = 4 << 20;
 // The TTL of an entry that has expired. The history needs its payload, and the next message for its
 // key or a removal replaces it. This TTL ends it if the command is interrupted.
 constexpr std::chrono::milliseconds kExpiredTtl = std::chrono::minutes(1);
@@ -261,19 +263,26 @@ Status RestoredTopics::Check() {
                   NamesText(used)));
 }
 
+void RestoredTopics::SendPrepared() {
+  for (Publishing& each : outcomes_ | std::views::drop(outcomes_.size() - prepared_)) {
+    each.outcome = broker_->Publish(each.message.topic(), each.message.payload(), each.options);
+  }
+  prepared_ = prepared_bytes_ = 0;
+}
+
 bool RestoredTopics::AwaitPublishes(Topic& topic, size_t left) {
-  for (; !outcomes_.empty(); outcomes_.pop_front()) {
+  SendPrepared();
+  for (; outcomes_.size() > left; outcomes_.pop_front()) {
     Publishing& oldest = outcomes_.front();
-    const bool may_stay = outcomes_.size() <= left;
-    if (may_stay && oldest.outcome.wait_for(Duration()) != std::future_status::ready) break;
     PublishResult outcome = oldest.outcome.get();
     if (oldest.is_conditional) {
-      keys_->OnPublished(oldest.message, outcome, oldest.is_removal);
+      keys_->OnPublished(oldest.message, outcome, oldest.message.payload().empty());
       busy_keys_.erase(std::string(oldest.message.key()));
     }
     if (outcome.ok()) {
       ++(outcome.duplicate() ? topic.present : topic.published);
-      if (oldest.has_idempotency_key && !outcome.idempotent() && problem_.empty()) {
+      if (!oldest.options.restored_idempotency_key.empty() && !outcome.idempotent() &&
+          problem_.empty()) {
         problem_ = "the broker cannot restore idempotency keys; upgrade it, then try again";
       }
     } else if (outcome.error.code == Error::kConditionFailed) {
@@ -377,23 +386,24 @@ void RestoredTopics::PublishMessage(Topic& topic, const Message& message, bool w
     if (!condition && !was_restored) ++topic.superseded;
   }
   if (was_restored || !condition || !problem_.empty()) return;
-  const std::string idempotency_key = IdempotencyKeyOf(message);
-  const auto publish = [&](const std::string& only_if) {
+  const auto options_if = [&](const std::string& only_if) {
     PublishOptions options = OptionsOf(message, only_if, global_.timeout);
-    options.restored_idempotency_key = idempotency_key;
-    return broker_->Publish(message.topic(), message.payload(), options);
+    options.restored_idempotency_key = IdempotencyKeyOf(message);
+    return options;
   };
-  std::future<PublishResult> outcome = publish(*condition);
-  if (is_conditional && keys_->MayHaveExpired(message)) {
-    PublishResult first = outcome.get();
-    const bool has_no_entry = first.error.code == Error::kConditionFailed && !first.position;
-    std::promise<PublishResult> known;
-    known.set_value(std::move(first));
-    outcome = has_no_entry ? publish("absent") : known.get_future();
-  }
   if (is_conditional) busy_keys_.emplace(message.key());
-  outcomes_.push_back({message, std::move(outcome), message.payload().empty(), is_conditional,
-                       !idempotency_key.empty()});
+  Publishing& added = outcomes_.emplace_back(message, options_if(*condition), is_conditional);
+  ++prepared_;
+  prepared_bytes_ += message.payload().size();
+  if (!is_conditional || !keys_->MayHaveExpired(message)) return;
+  SendPrepared();
+  PublishResult first = added.outcome.get();
+  const bool has_no_entry = first.error.code == Error::kConditionFailed && !first.position;
+  std::promise<PublishResult> known;
+  known.set_value(std::move(first));
+  added.outcome = has_no_entry
+                      ? broker_->Publish(message.topic(), message.payload(), options_if("absent"))
+                      : known.get_future();
 }
 
 Status RestoredTopics::Publish(Topic& topic) {
@@ -417,11 +427,15 @@ Status RestoredTopics::Publish(Topic& topic) {
     }
     has_skipped = has_skipped || removed;
     PublishMessage(topic, message, is_present || removed);
-    if (keys_ && ++taken % kCatchUpEvery == 0) CatchUp(topic);
+    const bool is_full = ++taken % kBurst == 0 || prepared_bytes_ >= kBurstBytes;
+    if (is_full && keys_) CatchUp(topic);
+    // Waits only for the previous burst. This one is stored while the next is prepared.
+    if (is_full) AwaitPublishes(topic, prepared_);
+    if (prepared_ > 1) return true;
     progress_.Show([&] {
       return fmt::format("{}: {}", TerminalText(topic.name), Plural(topic.published, "message"));
     });
-    return AwaitPublishes(topic) && !interrupt_.Ending();
+    return problem_.empty() && !interrupt_.Ending();
   };
   FetchOptions options;
   options.timeout = Millis(global_.timeout);

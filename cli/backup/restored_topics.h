@@ -61,11 +61,10 @@ class RestoredTopics {
   };
   struct Publishing {
     Message message;
-    std::future<PublishResult> outcome;
-    // Set if the message has no payload, and so removes its key's entry.
-    bool is_removal = false;
+    PublishOptions options;
     bool is_conditional = false;
-    bool has_idempotency_key = false;
+    // Not valid until the message is sent.
+    std::future<PublishResult> outcome{};
   };
 
   Status Connect();
@@ -93,9 +92,11 @@ class RestoredTopics {
                          std::string_view why = {});
   // `was_restored` is true if an earlier run has published the message.
   void PublishMessage(Topic& topic, const Message& message, bool was_restored);
-  // Takes the results that have come, and waits until at most `left` publishes are in flight.
-  // Returns false if any publish has failed, now or earlier.
-  bool AwaitPublishes(Topic& topic, size_t left = SIZE_MAX);
+  // Sends the prepared messages in one burst, so that they share few syncs.
+  void SendPrepared();
+  // Sends them, and waits until at most `left` publishes are in flight. Returns false if any
+  // publish has failed, now or earlier.
+  bool AwaitPublishes(Topic& topic, size_t left);
   int Report(bool is_complete) const;
 
   const GlobalOptions& global_;
@@ -105,8 +106,10 @@ class RestoredTopics {
   Progress progress_;
   std::vector<Topic> topics_;
   BackupBroker::IdempotencyKeys idempotency_keys_;
-  // The publishes in flight, oldest first.
+  // The publishes in flight, oldest first, followed by those that are only prepared.
   std::deque<Publishing> outcomes_;
+  size_t prepared_ = 0;
+  size_t prepared_bytes_ = 0;
   // The state of the topic that is being restored: the uids of the broker's messages, its keys
   // (nullopt without a key-value store), and the keys with a publish in flight.
   std::unordered_set<std::string> present_;

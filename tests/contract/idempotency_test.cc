@@ -257,7 +257,8 @@ TEST_P(IdempotencyContract, OnlyTheLatestKeysMoveAfterTheLogIsSealed) {
   for (int part = 0; MoveTo(other, kPartBytes) >= kPartBytes; ++part) {
     publish(5);
     const test::TempFolder copy;
-    if (part % 4 == 0) EXPECT_EQ(harness_.log().CopyTo(copy.Path("db")), Status());
+    if (part % 4 != 0) continue;
+    EXPECT_EQ(harness_.log().CopyTo(copy.Path("db")), Status());
   }
   publish(5);
   Seal();
