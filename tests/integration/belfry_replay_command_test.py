@@ -158,9 +158,9 @@ class Replay(CommandCase):
         for config in (None, self.config):
             self.assertEqual(self.stage.end(self.broker), 0)
             self.start_broker(f"node.data_dir={self.stage.folder / 'data'}", port=self.port, config=config)
-            self.ok("pub", "log.a", "more")
+            self.assertEqual(self.belfry("pub", "log.a", "more").returncode, 0 if config else 1)
         after = self.json_of("topic", "show", "log.a")
-        self.assertEqual(after["head"], 4, "what was published while it was live is not in the log")
+        self.assertEqual(after["head"], 4, "the refused message is not in the log")
         self.assertNotEqual(after["epoch"], before, "so that its readers are told")
         self.assertEqual(self.stage.end(self.broker), 0)
         self.start_broker(port=self.port, config=self.config)

@@ -222,7 +222,10 @@ class Cluster(ClusterCase):
         self.start("a", sets=["cluster.id=village"], ports=a.ports)
         eventually("it says who refuses it", lambda: "the cluster refuses this node" in d.readiness()[1])
         self.assertTrue(d.readiness()[0])
-        self.of(d, "pub", "t", "x")
+        reader = self.subscribe(d, "t", "--count", "1")
+        # It cannot know whether the cluster stores this topic.
+        self.assertIn("may or may not", self.fails(1, "pub", "t", "x", "--server", d.server))
+        self.assertEqual(self.next_event(reader)["payload"], "x")
         self.assertLessEqual(d.text().count("the cluster refuses this node"), 2, "once, not at each look")
 
     def test_a_node_id_is_used_once(self):

@@ -29,7 +29,7 @@ class OneNode(GlobCase):
     def test_a_glob_gives_logs_that_outlive_the_node(self):
         self.start()
         self.ok("topic", "set", "--glob", "chat:*", "--replay", "disk")
-        self.ok("topic", "set", "*.eu", "--retain-messages", "7")
+        self.ok("topic", "set", "*.eu", "--retain-messages", "7", "--yes")
         for topic in ("chat:1", "chat:2.eu", "chats"):
             self.ok("pub", topic, "hello")
         self.broker.kill()

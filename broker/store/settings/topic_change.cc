@@ -94,6 +94,10 @@ Status CheckOverlaps(const TopicRules& rules, const TopicRules& changed) {
 std::vector<FilterPart> PartsAbove(const TopicRules& rules, const TopicChange& change,
                                    SettingFields declared) {
   if (!change.is_filter || change.overrides_narrower || change.whole) return {};
+  // Such a part gets a factor later, when the cluster's default changes.
+  if ((declared & (field::kReplay | field::kDurability)) != 0) {
+    declared |= field::kReplicas | field::kDurability;
+  }
   const std::vector<FilterPart>& parts = rules.run_time().filters;
   std::vector<FilterPart> above;
   for (auto part = parts.begin(); part != parts.end(); ++part) {
@@ -216,6 +220,7 @@ std::string OverriddenRules(const TopicRules& rules, const TopicRules& next,
     if (!keeps_less && !has_fewer) continue;
     loses_messages = loses_messages || keeps_less;
     const auto is_own_rule = [&](const std::string& match) {
+      if (change.name.starts_with(kOwnTopicsPrefix) && !match.starts_with(kOwnTopicsPrefix)) return false;
       return RuleFilter::Of(match).Covers(region) && !RuleFilter::Of(match).Covers(filter);
     };
     for (const FilterSettings& table : rules.configuration()) {

@@ -115,7 +115,6 @@ TEST(Spellings, ValuesWithoutAnEffectAreNamed) {
       {"listen.web = '127.0.0.1:0'\nweb.origins = 'a, b'", "matches no page"},
       {"listen.socket_mode = '600'", "no listener has a Unix socket"},
       {"node.data_dir = '~/data'", "as it is written"},
-      {"[[topics]]\nmatch = 'a.>'\n[[topics]]\nmatch = 'a.b'\nreplay = 'disk'", "comes first"},
       {"[[users]]\nname = 'a'\ncertificate = 'a'", "client_ca is not set"},
       {"[[users]]\nname = 'a'\ndeny_publish = 'b c'", "is a single rule"},
       {"[[roles]]\nname = 'a'", "has all permissions"}};

@@ -440,7 +440,7 @@ TEST(CommandLine, AWordThatOnlyBeginsLikeHelpIsAnError) {
 
 TEST(CommandLine, EveryCommandHasHelpWithAnExample) {
   const CommandReference belfry = ReadCommandReference();
-  EXPECT_EQ(belfry.commands.size(), 33u);
+  EXPECT_EQ(belfry.commands.size(), 34u);
   ExpectHelpWithAnExample(belfry);
 }
 

@@ -83,13 +83,23 @@ TEST_F(DefaultReplicas, WhatAUserChoseStays) {
 TEST_F(DefaultReplicas, WhatMayBeAUsersChoiceIsNamedUntilTheUserChooses) {
   Set("old.>", {.replay = kOnDisk, .replicas = 1}, Source::kUnknown);
   Set("wide.own.>", {.replay = kOnDisk, .replicas = 1});
-  Set("wide.>", {.replay = kOnDisk});
+  Set("wide.>", {.replay = kOnDisk, .overrides_narrower = true});
   SetDefault(3);
   EXPECT_EQ(Of("wide.own.a"), 1U);
   EXPECT_THAT(Pinned(), testing::HasSubstr("but old.> has 1, wide.> has 1."));
   Set("old.>", {.replicas = 1});
   Set("wide.>", {.replicas = 3});
   EXPECT_EQ(Pinned(), "");
+}
+
+TEST_F(DefaultReplicas, AWiderRuleFollowsBeneathANarrowerChoice) {
+  Set("wide.one.>", {.replay = kOnDisk, .replicas = 1});
+  Set("wide.five.>", {.replay = kOnDisk, .replicas = 5});
+  Set("wide.fast.>", {.replay = kOnDisk, .durability = Durability::kAsync});
+  Set("wide.>", {.replay = kOnDisk});
+  SetDefault(3);
+  EXPECT_THAT((std::array{Of("wide.one.a"), Of("wide.five.a"), Of("wide.fast.a"), Of("wide.a")}),
+              testing::ElementsAre(1, 5, 1, 3));
 }
 
 TEST_F(DefaultReplicas, ARestoreOntoOneNodePinsNothing) {

@@ -280,7 +280,7 @@ TEST_P(MovingLogTest, ImportRejectsCorruptRows) {
   MovingPlace place;
   std::string rows;
   ASSERT_TRUE(old_.log().Export(kTopic, 1 << 20, place, rows).ok());
-  rows[rows.size() - 5] ^= 1;
+  rows.at(rows.find("payload 3")) ^= 1;
   EXPECT_EQ(new_.log().Import(rows, {}).status().code(), StatusCode::kDataLoss);
   EXPECT_FALSE(New());
 }

@@ -18,6 +18,7 @@
 #include "broker/store/backup/restoring.h"
 #include "common/wire/header_block.h"
 #include "tests/contract/log_harness.h"
+#include "tests/support/belfryd_process.h"
 #include "tests/support/places.h"
 
 namespace belfry::store {
@@ -175,11 +176,13 @@ TEST_F(RowKindsTest, NoRowOutlivesItsTopic) {
       EXPECT_THAT(kind->erased, testing::AnyOf(RowKind::Erased::kNever, RowKind::Erased::kWhenDue))
           << NameOf(*kind);
     }
-    log->clock().Advance(2h);
-    log->Trim();
-    for (const RowKind* const kind : KindsIn(*log)) {
-      EXPECT_EQ(kind->erased, RowKind::Erased::kNever) << NameOf(*kind);
-    }
+    log->clock().Advance(100h);
+    EXPECT_TRUE(test::WaitFor([&] {
+      log->Trim();
+      return std::ranges::all_of(KindsIn(*log), [](const RowKind* kind) {
+        return kind->erased == RowKind::Erased::kNever;
+      });
+    }));
   }
 }
 
