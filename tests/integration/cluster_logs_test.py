@@ -96,7 +96,7 @@ class ClusterLogs(ClusterCase):
         self.assertIn("no link to c", self.fails(1, "topic", "set", "chat.1", "--replay", "memory", "--server",
                                                  nodes["a"].server))
         self.of(nodes["a"], "topic", "set", "log.0", "--retain-messages", "3")
-        self.of(nodes["b"], "topic", "set", "log.*", "--wildcard", "--replay", "disk", "--retain-age", "7d")
+        self.of(nodes["b"], "topic", "set", "log.*", "--wildcard", "--replay", "disk", "--retain-age", "7d", "--yes")
         nodes["c"] = self.start_owner("c", nodes["a"].peer)
         # Not before it knows them.
         eventually("it takes clients", lambda: nodes["c"].readiness()[0])

@@ -284,7 +284,7 @@ class ClusterNodes(ClusterCase):
         self.publish(nodes["a"], TOPICS[0], "first")
         shutil.rmtree(self.stage.folder / "c/replicas", ignore_errors=True)
         nodes["c"].process.wait(PATIENCE)
-        self.assertIn("its files were removed while it was in use", nodes["c"].text())
+        self.assertIn("its files were removed or copied in while it was in use", nodes["c"].text())
         shutil.rmtree(self.stage.folder / "c")
         nodes["c"] = self.start_keeper("c", nodes["a"].peer)
         self.assertIn("c has all 16 replicas in sync",

@@ -111,8 +111,8 @@ class CopiesInSight(ClusterCase):
         eventually("they are missed", lambda: "node c has replicas that are not in sync" in self.belfry(
             "wait", "--replicas", "--timeout", "1s", "--server", server).stderr.decode())
         self.await_ready(server)
-        # It has its own.
-        self.assertEqual(self.page(self.nodes["a"], "readyz?copies")[0], 200)
+        eventually("it has its own, once all shards have leaders",
+                   lambda: self.page(self.nodes["a"], "readyz?copies")[0] == 200)
         self.nodes["c"] = self.start_keeper("c")
         self.ok("wait", "--replicas", "--timeout", "60s", "--server", server)
 
