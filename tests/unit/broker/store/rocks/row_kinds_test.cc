@@ -3,6 +3,7 @@
 // Checks the table of row kinds against the grammar, and each of its columns against a real store.
 #include "broker/store/rocks/row_kinds.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -63,7 +64,7 @@ class RowKindsTest : public testing::Test {
     for (uint64_t number = 1; number <= 3; ++number) Put(number);
     old_.Trim();
     old_.log().FollowPlacement({.digest = 1, .disk_digest = 1});
-    Await([this](auto done) { return old_.log().Seal("t", done); });
+    Await([this](const auto& done) { return old_.log().Seal("t", done); });
   }
 
   static void Await(const std::function<bool(TopicStore::Done)>& begin) {
@@ -167,8 +168,8 @@ TEST_F(RowKindsTest, AMoveCarriesWhatDoesNotStay) {
 TEST_F(RowKindsTest, NoRowOutlivesItsTopic) {
   Move();
   for (LogHarness* const log : {&old_, &new_}) {
-    Await([log](auto done) { return log->log().Delete("t", done); });
-    Await([log](auto done) {
+    Await([log](const auto& done) { return log->log().Delete("t", done); });
+    Await([log](const auto& done) {
       log->log().DeleteForgotten("gone", done);
       return true;
     });
