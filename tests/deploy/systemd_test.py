@@ -216,12 +216,12 @@ class UnderSystemd(unittest.TestCase):
         self.assertIn("no_such_key", urgent)
         self.assertNotIn(" ready ", urgent)
 
-    def test_a_data_directory_that_systemd_erases_draws_a_warning(self):
+    def test_a_data_directory_that_systemd_erases_is_refused(self):
         self.install()
         for directory in "/tmp/belfry", "/var/tmp/belfry":
             self.write("etc/belfry/belfry.toml", f"{CONFIG}[node]\ndata_dir = '{directory}'\n")
-            self.inside("systemctl", "restart", "belfry")
-            self.assertIn("node.data_dir", str(json.loads(self.inside("belfry", "status", "--json"))["warnings"]))
+            self.assertNotEqual(self.tries("systemctl", "restart", "belfry").returncode, 0)
+            eventually("it says why", lambda named=f'"{directory}" is in a temporary': named in self.journal())
 
     def test_the_user_of_the_service_checks_its_configuration_from_any_directory(self):
         self.install()

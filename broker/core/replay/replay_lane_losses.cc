@@ -59,7 +59,8 @@ void ReplayLane::TellLostLogs(const Listing& listing) {
 
 bool ReplayLane::MayHaveMissedStore(const Listing& listing) const {
   // The reader has just had a reset, from a listing of the topic's leader alone.
-  const bool is_widening = has_reviewed_ && incomplete_ && filter_.kind == FilterKind::kLiteral;
+  const bool is_widening =
+      has_reviewed_ && incomplete_ && !asked_unsure_ && filter_.kind == FilterKind::kLiteral;
   const bool lacks_leader = std::ranges::any_of(listing.takeovers, [&](const Takeover& one) {
     const uint64_t known = SequenceOf(reviewed_, one.store).value_or(is_widening ? one.commit : 0);
     return one.commit > known && !SequenceOf(listing.committed, one.from);
