@@ -166,10 +166,7 @@ void ReplayReader::OnAttached(const core::TopicAttached& attached) {
                        .begin = attached.next.offset,
                        .values_end = at_ == ReplayStart::At::kState ? attached.head : 0};
   if (found == topics_.end()) {
-    const bool had_it = gone_.erase(attached.topic) != 0 && attached.verdict == Verdict::kReset;
-    if (attached.verdict != Verdict::kNew && !had_it) {
-      Fail("I8: a verdict of a topic that it never had");
-    }
+    if (attached.verdict != Verdict::kNew) Fail("I8: a verdict of a topic that it never had");
     CheckBeginning(attached);
     topics_[attached.topic] = fresh;
     return;
@@ -178,7 +175,6 @@ void ReplayReader::OnAttached(const core::TopicAttached& attached) {
   if (at_ == ReplayStart::At::kState && attached.next.epoch == 0) {
     // Its log was deleted.
     if (!topic.reset_told) Fail("I10: a log is gone, untold");
-    gone_.insert(attached.topic);
     topics_.erase(found);
     return;
   }

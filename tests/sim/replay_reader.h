@@ -140,8 +140,6 @@ class ReplayReader final : public core::SessionSink {
   bool confirmed_ = false;
   std::vector<core::StorePosition> as_of_;
   std::map<std::string, Topic> topics_;
-  // Topics whose entries it has dropped, and that have had no verdict since.
-  std::set<std::string> gone_;
   // When it subscribed with its start, and when that was confirmed; and topics of which it was told
   // that something may have been removed before they began.
   std::map<std::string, LogState> at_open_;

@@ -182,7 +182,10 @@ void ReplayLane::OnLookedUp(const std::string& topic, const Ref<const ReplayTopi
     TellGone(topic);
   } else {
     if (was_sure) NoteIfForgotten(*cursor, listing);
+    const bool was_told = cursor->reset_told;
     if (!cursor->topic->forgotten()) TellGone(*cursor);
+    // The mirror has dropped the topic, so late messages of its log must not follow.
+    if (start_.values && cursor->reset_told && !was_told) cursors_.erase(cursors_.find(topic));
   }
   ResolveIfDone();
   Pump();
