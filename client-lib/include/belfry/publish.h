@@ -66,8 +66,9 @@ struct PublishOptions {
   // Makes the publish safe to repeat for an hour, from any process: see PublishResult::duplicate.
   // 1 to 256 bytes. Requires a persistent topic, and implies at least kStored.
   std::optional<std::string> idempotency_key{};
-  // For the belfry command: see the fields of these names in broker.proto.
+  // For belfry pub: see the field of this name in broker.proto.
   uint64_t idempotency_occurrence = 0;
+  // For belfry restore: see the field of this name in broker.proto.
   std::string restored_idempotency_key{};
 };
 
