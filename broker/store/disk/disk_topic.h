@@ -74,7 +74,7 @@ struct DiskTopic final : RefCounted {
   // Of a log that moved here: how far the times that its batches had before are ahead of the
   // retention clock. Set before it is served.
   int64_t moved_ahead_us = 0;
-  // Of a log that is arriving: MovingPlace::copied_keys. Used by whoever imports it.
+  // While the log is being imported: MovingPlace::copied_keys. Confined to the importing thread.
   std::unique_ptr<std::string> copied_keys;
 
   // Of ChangedTopics.

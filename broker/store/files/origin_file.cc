@@ -42,7 +42,7 @@ Origin ReadOrigin(const std::string& directory) {
   if (!actual || !text.ok()) return {};
   Identity noted;
   std::istringstream(*text) >> noted.birth_ns >> noted.inode;
-  // Some file systems number their inodes anew at each mount.
+  // Prefer the birth time, because inode numbers can change with a remount.
   const bool is_same = noted.birth_ns != 0 && actual->birth_ns != 0
                            ? noted.birth_ns == actual->birth_ns
                            : noted.inode == actual->inode;
